@@ -15,6 +15,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 // Guard decides which addresses may be given to servers. The zero value allows only loopback.
@@ -26,25 +28,21 @@ type Guard struct {
 // Held is the reason under which a fuzzer counts the inputs that it withheld because a server would have dialed beyond loopback.
 const Held = "dials-abroad"
 
-type contextKey struct{}
-
 // Allow returns a context in which servers may also be given addresses in nets.
 func Allow(ctx context.Context, nets ...netip.Prefix) context.Context {
-	g := In(ctx)
-	g.nets = slices.Concat(g.nets, nets)
-	return context.WithValue(ctx, contextKey{}, g)
+	return runenv.With(ctx, func(env *runenv.Env) { env.AllowedNets = slices.Concat(env.AllowedNets, nets) })
 }
 
 // Isolated returns a context in which servers may be given any address. The caller must ensure that it and all its servers are in a network
 // namespace that has only loopback.
 func Isolated(ctx context.Context) context.Context {
-	return context.WithValue(ctx, contextKey{}, Guard{isolated: true})
+	return runenv.With(ctx, func(env *runenv.Env) { env.AllowedNets, env.Isolated = nil, true })
 }
 
 // In returns the guard of ctx.
 func In(ctx context.Context) Guard {
-	g, _ := ctx.Value(contextKey{}).(Guard)
-	return g
+	env := runenv.Of(ctx)
+	return Guard{nets: env.AllowedNets, isolated: env.Isolated}
 }
 
 // Nets are the networks that are allowed besides loopback, as the flag --allow-net takes them.

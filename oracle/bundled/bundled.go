@@ -16,8 +16,8 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/counters"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
@@ -135,7 +135,7 @@ func (d *Driver) build(ctx context.Context) (exe string, err error) {
 	// The name is per checkout, so that another checkout's build cannot replace the file before it is linked.
 	kept := filepath.Join(cache, "slotdiff", "bin", fmt.Sprintf("slotnode-%08x", crc32.ChecksumIEEE([]byte(here))))
 	args := []string{"build"}
-	if counters.In(ctx) != nil {
+	if runenv.Of(ctx).Counters != nil {
 		args, kept = append(args, "-cover"), kept+"-cover"
 	}
 	if err := fileutil.MakeCache(filepath.Dir(kept)); err != nil {

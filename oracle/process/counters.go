@@ -7,14 +7,16 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/internal/base/counters"
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // keepCounters chooses the store for the servers' coverage counters, if there is one, and points their environment to it.
 func (d *Driver) keepCounters(ctx context.Context) {
-	if d.counters = counters.In(ctx); d.counters == nil {
-		d.counters = counters.Beside(d.opt.Binary.Argv[0])
-		d.ownsCounters = d.counters != nil
+	if d.counters = runenv.Of(ctx).Counters; d.counters == nil {
+		if own := counters.Beside(d.opt.Binary.Argv[0]); own != nil {
+			d.counters, d.ownCounters = own, own
+		}
 	}
 	if d.counters != nil {
 		d.opt.Binary.Env = slices.Concat(d.opt.Binary.Env, d.counters.Env())
@@ -23,14 +25,15 @@ func (d *Driver) keepCounters(ctx context.Context) {
 
 // flushCounters writes a store that nobody else knows of.
 func (d *Driver) flushCounters() error {
-	if !d.ownsCounters {
+	own := d.ownCounters
+	if own == nil {
 		return nil
 	}
-	d.ownsCounters = false
-	if all, _, lost := d.counters.Servers(); lost > 0 && d.opt.Progress != nil {
+	d.ownCounters = nil
+	if all, _, lost := own.Servers(); lost > 0 && d.opt.Progress != nil {
 		d.opt.Progress(fmt.Sprintf("the coverage counters of %d of %d servers were lost", lost, all))
 	}
-	if _, err := d.counters.Flush(context.Background()); !errors.Is(err, counters.ErrNone) {
+	if _, err := own.Flush(context.Background()); !errors.Is(err, counters.ErrNone) {
 		return err
 	}
 	return nil
@@ -57,16 +60,16 @@ func (inc *incarnation) saveCounters() (count func()) {
 	return func() { store.Ended(inc.fate(saved)) }
 }
 
-func (inc *incarnation) fate(saved bool) counters.Fate {
+func (inc *incarnation) fate(saved bool) runenv.CountersFate {
 	switch {
 	case saved:
-		return counters.Kept
+		return runenv.CountersKept
 	case inc.host != nil || !inc.hasEnded() || inc.status == "signal: killed": // no crash sends that, whatever the log says
-		return counters.Lost
+		return runenv.CountersLost
 	case inc.status == "exit status 0" || inc.status == "exit status 1": // a Go panic, or a signal behind a shell, has another code
-		return counters.Kept
+		return runenv.CountersKept
 	case oracle.NewExitError(inc.node.Name(), inc.status, inc.log()).Crashed:
-		return counters.Crashed
+		return runenv.CountersCrashed
 	}
-	return counters.Lost
+	return runenv.CountersLost
 }

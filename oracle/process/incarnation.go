@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -40,7 +40,7 @@ type incarnation struct {
 	// family is all that a user's command has started. It is nil for any other server.
 	family *family.Family
 	// scheduler is nil unless the server runs in virtual time.
-	scheduler clock.Scheduler
+	scheduler runenv.Scheduler
 
 	mu       sync.Mutex
 	reaped   bool           // its pid may have been reused

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -180,9 +180,11 @@ func (n *node) launch(ctx context.Context) error {
 	if n.d.asksForLeaks {
 		cmd.Env = append(cmd.Env, crash.AnnounceLeakCheck(cmd.Env))
 	}
-	cmd.Env = n.d.probes.Env(ctx, cmd.Env)
+	if n.d.probes != nil {
+		cmd.Env = n.d.probes.Env(ctx, cmd.Env)
+	}
 	inc := n.newIncarnation(cmd)
-	if inc.scheduler = clock.SchedulerIn(ctx); inc.scheduler != nil {
+	if inc.scheduler = runenv.Of(ctx).Scheduler; inc.scheduler != nil {
 		cmd.Env = inc.scheduler.Env(cmd.Env)
 	}
 	r, w, err := os.Pipe()

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/counters"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
@@ -71,9 +71,9 @@ type Driver struct {
 
 	nodes *launch.Group
 
-	counters     *counters.Store // nil unless the servers' coverage is measured
-	probes       *probes.Set     // nil unless they get probes
-	ownsCounters bool            // Close flushes the store
+	counters    runenv.Counters // nil unless the servers' coverage is measured
+	probes      runenv.Probes   // nil unless they get probes
+	ownCounters *counters.Store // the same store as counters if Close must flush it, or nil
 
 	hosting        sync.Mutex     // held while choosing or starting a host; acquired before a host's own lock
 	hosts          []*host        // the running hosts
@@ -100,7 +100,7 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 		opt.Binary.Env = []string{"PATH=/usr/bin:/bin", "LC_ALL=C", "TZ=UTC"}
 	}
 	ignoreFileLimitSignal()
-	d := &Driver{opt: opt, nodes: launch.NewGroup(), probes: probes.In(ctx)}
+	d := &Driver{opt: opt, nodes: launch.NewGroup(), probes: runenv.Of(ctx).Probes}
 	d.keepCounters(ctx)
 	var err error
 	if opt.How == oracle.Command {

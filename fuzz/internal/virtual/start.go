@@ -22,7 +22,7 @@ const (
 	readyWithin = 20 * time.Second
 )
 
-// start is one start of a server. It is a [clock.Scheduler].
+// start is one start of a server. It is a [runenv.Scheduler].
 type start struct {
 	node   *Node
 	number int

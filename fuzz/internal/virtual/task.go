@@ -16,7 +16,7 @@ type task struct {
 	ended    bool
 }
 
-// Go implements [clock.Clock]. Once the world has ended, each wait of the task is cut short, and f must return.
+// Go implements [runenv.Clock]. Once the world has ended, each wait of the task is cut short, and f must return.
 func (w *World) Go(f func()) {
 	t := &task{deadline: w.now}
 	t.resume, _ = iter.Pull(func(yield func(struct{}) bool) {

@@ -132,13 +132,13 @@ func closeAll(fds ...int) {
 	}
 }
 
-// Now implements [clock.Clock].
+// Now implements [runenv.Clock].
 func (w *World) Now() time.Time { return w.now }
 
 // Sleep lets the servers run for a duration.
 func (w *World) Sleep(d time.Duration) { w.RunUntil(d, func() bool { return false }) }
 
-// RunUntil implements [clock.Clock]. It gives turns until no process and no task is runnable, and then advances the clock to the next timer.
+// RunUntil implements [runenv.Clock]. It gives turns until no process and no task is runnable, and then advances the clock to the next timer.
 func (w *World) RunUntil(limit time.Duration, done func() bool) bool {
 	if w.current != nil {
 		return w.suspend(limit, done)

@@ -3,6 +3,8 @@ package clock
 import (
 	"context"
 	"errors"
+
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 // Choice is the value of --clock. The zero value leaves it to a probe.
@@ -27,18 +29,13 @@ func (c *Choice) Set(value string) error {
 	return nil
 }
 
-type choiceKey struct{}
-
 // Choose returns a context with the user's choice.
 func Choose(ctx context.Context, c Choice) context.Context {
-	return context.WithValue(ctx, choiceKey{}, c)
+	return runenv.With(ctx, func(env *runenv.Env) { env.ClockChoice = string(c) })
 }
 
 // Chosen returns what [Choose] has set.
-func Chosen(ctx context.Context) Choice {
-	c, _ := ctx.Value(choiceKey{}).(Choice)
-	return c
-}
+func Chosen(ctx context.Context) Choice { return Choice(runenv.Of(ctx).ClockChoice) }
 
 const (
 	// LeftOut begins the line that says why a swarm has stayed in real time.

@@ -5,33 +5,28 @@ package clock
 import (
 	"context"
 	"time"
-)
 
-// Clock is virtual time.
-type Clock interface {
-	Now() time.Time
-	// RunUntil lets the servers and the other tasks run until done is true. It returns false if the limit comes first.
-	RunUntil(limit time.Duration, done func() bool) bool
-	// Go starts a task, which may wait only through RunUntil.
-	Go(func())
-}
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
+)
 
 // Forever is longer than any run.
 const Forever = 365 * 24 * time.Hour
 
 // Time tells the time. The zero value is real time.
-type Time struct{ virtual Clock }
-
-type key struct{}
+type Time struct{ virtual runenv.Clock }
 
 // With returns a context in which this package uses c.
-func With(ctx context.Context, c Clock) context.Context { return context.WithValue(ctx, key{}, c) }
+func With(ctx context.Context, c runenv.Clock) context.Context {
+	return runenv.With(ctx, func(env *runenv.Env) { env.Clock = c })
+}
+
+// WithScheduler returns the context for a start or a restart of the server that s takes over.
+func WithScheduler(ctx context.Context, s runenv.Scheduler) context.Context {
+	return runenv.With(ctx, func(env *runenv.Env) { env.Scheduler = s })
+}
 
 // Of returns the time of a context.
-func Of(ctx context.Context) Time {
-	c, _ := ctx.Value(key{}).(Clock)
-	return Time{c}
-}
+func Of(ctx context.Context) Time { return Time{runenv.Of(ctx).Clock} }
 
 // IsVirtual reports whether the servers run in virtual time.
 func (t Time) IsVirtual() bool { return t.virtual != nil }

@@ -3,6 +3,8 @@ package clock
 import (
 	"context"
 	"sync"
+
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 // This file has the types of package sync for code that runs on either clock.
@@ -11,7 +13,7 @@ import (
 type Group struct {
 	real sync.WaitGroup
 	// virtual is nil until a task starts in virtual time, and running counts those tasks.
-	virtual Clock
+	virtual runenv.Clock
 	running int
 }
 

@@ -17,6 +17,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 // Store collects the counters of many processes in a directory. It is safe for concurrent use.
@@ -24,10 +26,10 @@ type Store struct {
 	dir string
 
 	mu          sync.Mutex
-	programs    map[string]*program // by path; nil for one without counters
-	ended       [Lost + 1]int       // servers, by what became of their counters
-	problem     error               // the first reason why a program's counters could not be read
-	uncollected error               // the first failure of Collect
+	programs    map[string]*program          // by path; nil for one without counters
+	ended       [runenv.CountersLost + 1]int // servers, by what became of their counters
+	problem     error                        // the first reason why a program's counters could not be read
+	uncollected error                        // the first failure of Collect
 }
 
 // New returns a store that adds to the files in dir, which must be an absolute path.
@@ -45,17 +47,14 @@ func Beside(program string) *Store {
 	return New(dir)
 }
 
-type contextKey struct{}
-
 // With returns a context in which drivers save the counters of their servers to s. If s is nil, they save none.
 func With(ctx context.Context, s *Store) context.Context {
-	return context.WithValue(ctx, contextKey{}, s)
-}
-
-// In returns the store of a context, or nil.
-func In(ctx context.Context) *Store {
-	s, _ := ctx.Value(contextKey{}).(*Store)
-	return s
+	return runenv.With(ctx, func(env *runenv.Env) {
+		env.Counters = nil // an interface that holds a nil pointer is not nil
+		if s != nil {
+			env.Counters = s
+		}
+	})
 }
 
 // Dir is where the counts are after [Store.Flush]. Below it, gcov repeats the absolute path of each object file.
@@ -113,18 +112,8 @@ func (s *Store) program(path string) (p *program, err error) {
 	return p, err
 }
 
-// Fate says what became of a server's counters.
-type Fate int
-
-// The fates.
-const (
-	Kept    Fate = iota // they were saved, or the server wrote them
-	Crashed             // the server crashed, and so wrote none
-	Lost                // they are missing for any other reason
-)
-
 // Ended records that a server has ended.
-func (s *Store) Ended(f Fate) {
+func (s *Store) Ended(f runenv.CountersFate) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ended[f]++
@@ -134,7 +123,8 @@ func (s *Store) Ended(f Fate) {
 func (s *Store) Servers() (all, crashed, lost int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.ended[Kept] + s.ended[Crashed] + s.ended[Lost], s.ended[Crashed], s.ended[Lost]
+	crashed, lost = s.ended[runenv.CountersCrashed], s.ended[runenv.CountersLost]
+	return s.ended[runenv.CountersKept] + crashed + lost, crashed, lost
 }
 
 // ErrNone means that no process had counters.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 // LeakKind begins the key of every leak.
@@ -82,13 +83,10 @@ func CheckedLeaks(log string) bool {
 	return strings.Contains(log, "==Processing thread ") || len(Leaks(log)) > 0
 }
 
-type leakKey struct{}
-
 // WantLeaks returns a context in which a driver is opened that ends the servers of a sanitizer build cleanly.
-func WantLeaks(ctx context.Context) context.Context { return context.WithValue(ctx, leakKey{}, true) }
-
-// LeaksWanted reports whether a context comes from [WantLeaks].
-func LeaksWanted(ctx context.Context) bool { return ctx.Value(leakKey{}) == true }
+func WantLeaks(ctx context.Context) context.Context {
+	return runenv.With(ctx, func(env *runenv.Env) { env.WantLeaks = true })
+}
 
 // Sanitized is implemented by the nodes of such a driver.
 type Sanitized interface {

@@ -19,6 +19,7 @@ import (
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 //go:embed preload/probe.c
@@ -87,20 +88,23 @@ func (s *Set) Inert() *Set {
 
 func (s *Set) library() string { return filepath.Join(s.dir, "probe.so") }
 
-type contextKey struct{}
-
 // With returns a context in which drivers give their servers the probes of s. If s is nil, they give them none.
 func With(ctx context.Context, s *Set) context.Context {
-	return context.WithValue(ctx, contextKey{}, s)
+	return runenv.With(ctx, func(env *runenv.Env) {
+		env.Probes = nil // an interface that holds a nil pointer is not nil
+		if s != nil {
+			env.Probes = s
+		}
+	})
 }
 
 // In returns the set of a context, or nil.
 func In(ctx context.Context) *Set {
-	s, _ := ctx.Value(contextKey{}).(*Set)
+	s, _ := runenv.Of(ctx).Probes.(*Set)
 	return s
 }
 
-// Env returns the environment of a server, given its usual one. If ctx has a [Watch], the server reports to that. s may be nil.
+// Env returns the environment of a server, given its usual one. If ctx comes from [Set.Watch], the server reports to that watch. s may be nil.
 func (s *Set) Env(ctx context.Context, usual []string) []string {
 	if s == nil || s.off.Load() {
 		return usual
@@ -108,8 +112,8 @@ func (s *Set) Env(ctx context.Context, usual []string) []string {
 	table := s.table(0)
 	if s.inert {
 		table = s.table(emptyTable)
-	} else if w := WatchIn(ctx); w != nil {
-		table = w.file.Name()
+	} else if watched := runenv.Of(ctx).ProbeTable; watched != "" {
+		table = watched
 	}
 	// A sanitizer's runtime insists on being the first library, unless it is told otherwise.
 	return append(usual, extend(usual, "LD_PRELOAD", s.library()), extend(usual, "ASAN_OPTIONS", "verify_asan_link_order=0"), "SLOTDIFF_PROBES="+table)

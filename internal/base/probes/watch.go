@@ -6,6 +6,8 @@ import (
 	"errors"
 	"os"
 	"unsafe"
+
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 // Watch finds out which lines the servers of one run execute, and during which of the run's steps. Its hits also count for its set.
@@ -35,6 +37,7 @@ func (s *Set) Watch(ctx context.Context, lines []int) (context.Context, *Watch, 
 		return ctx, nil, errors.Join(err, file.Close(), os.Remove(file.Name()))
 	}
 	w := &Watch{set: s, lines: lines, file: file}
+	ctx = runenv.With(ctx, func(env *runenv.Env) { env.ProbeTable = file.Name() })
 	return context.WithValue(ctx, watchKey{}, w), w, nil
 }
 

@@ -3,21 +3,23 @@ package slowdown
 import (
 	"context"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 // Deadline is the end of a wait. In a context from [Watch] it moves later by the time that the machine's load takes away: while three
 // threads are ready for each processor, a wait lasts three times as long. The zero value has passed.
 type Deadline struct {
 	end   time.Time
-	meter *meter // nil if it does not move
-	lost  int64  // what the meter showed at the start
+	meter runenv.LoadMeter // nil if it does not move
+	lost  time.Duration    // what the meter showed at the start
 }
 
 // After returns the deadline that is d from now on an idle machine. It does not apply [Limit].
 func After(ctx context.Context, d time.Duration) Deadline {
-	out := Deadline{end: time.Now().Add(d)}
-	if m, ok := ctx.Value(meterKey{}).(*meter); ok {
-		out.meter, out.lost = m, m.lost.Load()
+	out := Deadline{end: time.Now().Add(d), meter: runenv.Of(ctx).Load}
+	if out.meter != nil {
+		out.lost = out.meter.Lost()
 	}
 	return out
 }
@@ -26,7 +28,7 @@ func After(ctx context.Context, d time.Duration) Deadline {
 func (d Deadline) Left() time.Duration {
 	left := time.Until(d.end)
 	if d.meter != nil {
-		left += time.Duration(d.meter.lost.Load() - d.lost)
+		left += d.meter.Lost() - d.lost
 	}
 	return left
 }

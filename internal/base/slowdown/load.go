@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 const (
@@ -22,7 +23,8 @@ const (
 // meter sums up the time that a busy machine has kept from a process that was ready to run.
 type meter struct{ lost atomic.Int64 }
 
-type meterKey struct{}
+// Lost implements [runenv.LoadMeter].
+func (m *meter) Lost() time.Duration { return time.Duration(m.lost.Load()) }
 
 // Watch returns a context in which a [Deadline] moves with the machine's load, until stop is called.
 func Watch(ctx context.Context) (_ context.Context, stop func()) {
@@ -47,12 +49,12 @@ func WatchLoad(ctx context.Context, load func() float64) (_ context.Context, sto
 			last = now
 		}
 	}()
-	return context.WithValue(ctx, meterKey{}, m), sync.OnceFunc(func() { close(done) })
+	return runenv.With(ctx, func(env *runenv.Env) { env.Load = m }), sync.OnceFunc(func() { close(done) })
 }
 
 // Unwatched returns a context in which no [Deadline] moves.
 func Unwatched(ctx context.Context) context.Context {
-	return context.WithValue(ctx, meterKey{}, new(meter))
+	return runenv.With(ctx, func(env *runenv.Env) { env.Load = nil })
 }
 
 // lostIn returns how much of the time since the last sample was lost. A sample that comes late shows what the load does not: a container

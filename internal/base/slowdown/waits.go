@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"sync"
+
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 // Waits has the waits that are under way. The zero value is empty, and it is safe for concurrent use.
@@ -12,19 +14,21 @@ type Waits struct {
 	waits []*string // the oldest first
 }
 
-type waitsKey struct{}
-
 // WithWaits returns a context whose waits are entered in l.
 func WithWaits(ctx context.Context, l *Waits) context.Context {
-	return context.WithValue(ctx, waitsKey{}, l)
+	return runenv.With(ctx, func(env *runenv.Env) { env.Waits = l })
 }
 
 // BeginWait enters a wait in the context's list, if it has one, until end is called. what completes "waiting for".
 func BeginWait(ctx context.Context, what string) (end func()) {
-	l, ok := ctx.Value(waitsKey{}).(*Waits)
-	if !ok {
-		return func() {}
+	if l := runenv.Of(ctx).Waits; l != nil {
+		return l.Begin(what)
 	}
+	return func() {}
+}
+
+// Begin implements [runenv.WaitList].
+func (l *Waits) Begin(what string) (end func()) {
 	entry := new(what)
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -9,24 +9,20 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 // Dialer connects to a server without waiting. The nil value stands for TCP. A simulation uses a Dialer to do without sockets,
 // which cost system calls and hold up the clock of testing/synctest.
 type Dialer func(netip.AddrPort) (net.Conn, error)
 
-type dialerKey struct{}
-
 // WithDialer returns a context in which [Dial] uses f.
 func WithDialer(ctx context.Context, f Dialer) context.Context {
-	return context.WithValue(ctx, dialerKey{}, f)
+	return runenv.With(ctx, func(env *runenv.Env) { env.Dialer = f })
 }
 
 // DialerIn returns what [WithDialer] has set, or nil.
-func DialerIn(ctx context.Context) Dialer {
-	f, _ := ctx.Value(dialerKey{}).(Dialer)
-	return f
-}
+func DialerIn(ctx context.Context) Dialer { return runenv.Of(ctx).Dialer }
 
 // Simulated is a connection that cannot keep deadlines in real time, and that no other goroutine may close.
 type Simulated interface {
@@ -34,7 +30,7 @@ type Simulated interface {
 	Bind(ctx context.Context, timeout time.Duration)
 }
 
-// CloseWith ends the reads of a connection when ctx ends. It must have been dialed with that context. stop is that of [context.AfterFunc].
+// CloseWith ends the reads of a connection when ctx ends. c must have been dialed with ctx. Calling stop leaves c open.
 func CloseWith(ctx context.Context, c io.Closer) (stop func() bool) {
 	if clock.Of(ctx).IsVirtual() {
 		return func() bool { return ctx.Err() == nil }

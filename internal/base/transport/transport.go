@@ -1,5 +1,5 @@
 // Package transport says how slotdiff's connections to servers are carried: over plain TCP, or over TLS with certificates of a throwaway
-// CA. One value, carried in a context, is shared by the drivers, the client, puppets and relays.
+// CA. One value, [runenv.Env].TLS, is shared by the drivers, the client, puppets and relays.
 //
 // [Dial] opens a connection, and leaves the check of the address to its caller. TLS wraps a connection that is already open, so what the caller
 // reads, writes and traces is the plain text.
@@ -11,13 +11,12 @@ import (
 	"fmt"
 	"net"
 	"sync"
+
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
 // TLS is one way of taking part in handshakes. The nil *TLS is plain TCP.
-type TLS struct {
-	client, server *tls.Config
-	stalls         bool // it begins a handshake and never ends it
-}
+type TLS runenv.TLS
 
 // Trusted returns the TLS of a well-behaved peer. It presents the certificate that the servers have, and demands one of the same CA.
 func Trusted() *TLS { return trusted() }
@@ -41,7 +40,7 @@ func presenting(cert *tls.Certificate) *TLS {
 	if cert.Certificate != nil {
 		server.Certificates = []tls.Certificate{*cert}
 	}
-	return &TLS{client: client, server: server}
+	return &TLS{AsClient: client, AsServer: server}
 }
 
 // Modes lists the words that [Parse] takes.
@@ -60,7 +59,7 @@ func Parse(mode string) (*TLS, error) {
 	case "wrong-cert":
 		return presenting(&theirs().leaf), nil
 	case "stall":
-		return &TLS{client: Trusted().client, server: Trusted().server, stalls: true}, nil
+		return &TLS{AsClient: Trusted().AsClient, AsServer: Trusted().AsServer, Stalls: true}, nil
 	}
 	return nil, fmt.Errorf("tls=%s: want %s", mode, Modes)
 }
@@ -70,7 +69,7 @@ func (t *TLS) Client(nc net.Conn) net.Conn {
 	if t == nil {
 		return nc
 	}
-	return newConn(nc, tls.Client(t.wire(nc), t.client))
+	return newConn(nc, tls.Client(t.wire(nc), t.AsClient))
 }
 
 // Server is [TLS.Client] for a connection that was accepted.
@@ -78,11 +77,11 @@ func (t *TLS) Server(nc net.Conn) net.Conn {
 	if t == nil {
 		return nc
 	}
-	return newConn(nc, tls.Server(t.wire(nc), t.server))
+	return newConn(nc, tls.Server(t.wire(nc), t.AsServer))
 }
 
 func (t *TLS) wire(nc net.Conn) net.Conn {
-	if t.stalls {
+	if t.Stalls {
 		return stalled{nc}
 	}
 	return nc
@@ -100,16 +99,13 @@ func (s stalled) Write(p []byte) (int, error) {
 	return n, err
 }
 
-type key struct{}
-
 // With returns a context in which servers are started with t and connections use it.
-func With(ctx context.Context, t *TLS) context.Context { return context.WithValue(ctx, key{}, t) }
+func With(ctx context.Context, t *TLS) context.Context {
+	return runenv.With(ctx, func(env *runenv.Env) { env.TLS = (*runenv.TLS)(t) })
+}
 
 // In returns what [With] has set, or nil.
-func In(ctx context.Context) *TLS {
-	t, _ := ctx.Value(key{}).(*TLS)
-	return t
-}
+func In(ctx context.Context) *TLS { return (*TLS)(runenv.Of(ctx).TLS) }
 
 // Flags returns the flags that give another command the transport of ctx.
 func Flags(ctx context.Context) []string {

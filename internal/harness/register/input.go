@@ -40,24 +40,40 @@ type Run struct {
 	failures map[*Build][]failure.Signature
 }
 
-type (
-	runKey   struct{}
-	claimKey struct{}
-)
+// scope says whom the failures of the servers that start in a context belong to. It travels in the context because [oracle.Driver].Start has
+// no argument for it.
+type scope struct {
+	run     *Run        // nil outside any run
+	claimed func() bool // nil unless [WithClaim] has set it
+}
+
+type scopeKey struct{}
+
+func scopeOf(ctx context.Context) scope {
+	s, _ := ctx.Value(scopeKey{}).(scope)
+	return s
+}
+
+func (s scope) enter(ctx context.Context) context.Context {
+	return context.WithValue(ctx, scopeKey{}, s)
+}
 
 // WithClaim returns a context that sets [Input].Claimed for all inputs that begin in it.
 func WithClaim(ctx context.Context, claimed func() bool) context.Context {
-	return context.WithValue(ctx, claimKey{}, claimed)
+	s := scopeOf(ctx)
+	s.claimed = claimed
+	return s.enter(ctx)
 }
 
 // Begin returns the context for one run of an input. The failures of the servers that are started in it belong to that input.
 func Begin(ctx context.Context, in Input) context.Context {
 	in.settings = context.WithoutCancel(ctx)
-	if claimed, ok := ctx.Value(claimKey{}).(func() bool); ok {
-		in.Claimed = claimed
+	s := scopeOf(ctx)
+	if s.claimed != nil {
+		in.Claimed = s.claimed
 	}
-	outer, _ := ctx.Value(runKey{}).(*Run)
-	return context.WithValue(ctx, runKey{}, &Run{input: &in, outer: outer})
+	s.run = &Run{input: &in, outer: s.run}
+	return s.enter(ctx)
 }
 
 // Probing is [Begin] for a probe, which repeat runs again.
@@ -67,7 +83,7 @@ func Probing(ctx context.Context, name string, repeat func(context.Context, orac
 
 // runIn returns the run of a context. Without one, it returns a run whose input only starts and stops a server.
 func runIn(ctx context.Context) *Run {
-	if run, ok := ctx.Value(runKey{}).(*Run); ok {
+	if run := scopeOf(ctx).run; run != nil {
 		return run
 	}
 	return runIn(Begin(ctx, Input{Repeat: func(ctx context.Context, d oracle.Driver) {

@@ -1,0 +1,75 @@
+package runenv
+
+import (
+	"context"
+	"crypto/tls"
+	"net/netip"
+	"time"
+)
+
+// The types of the fields are declared here because the packages that implement them import this one.
+
+// Clock is virtual time.
+type Clock interface {
+	Now() time.Time
+	// RunUntil lets the servers and the other tasks run until done is true. It returns false if the limit comes first.
+	RunUntil(limit time.Duration, done func() bool) bool
+	// Go starts a task, which may wait only through RunUntil.
+	Go(func())
+}
+
+// Scheduler takes over a server that the process driver starts. Such a server runs only when it is given a turn, and has no real port, so the
+// driver never connects to it. The driver still owns its process, its files and its log.
+type Scheduler interface {
+	// Env returns the server's environment, given the one that it would have had.
+	Env(usual []string) []string
+	// AwaitReady returns once the server is ready, or has ended. ended is closed after that end.
+	AwaitReady(ctx context.Context, addr netip.AddrPort, ended <-chan struct{}) error
+}
+
+// LoadMeter measures how busy the machine is.
+type LoadMeter interface {
+	// Lost returns the total time for which a process that was ready to run has had no processor.
+	Lost() time.Duration
+}
+
+// WaitList has the waits that are under way. It is a *slowdown.Waits.
+type WaitList interface {
+	// Begin lists a wait until end is called. what completes "waiting for".
+	Begin(what string) (end func())
+}
+
+// TLS is one way of taking part in handshakes. transport.TLS has its methods.
+type TLS struct {
+	AsClient, AsServer *tls.Config
+	// Stalls is set for a peer that begins a handshake and never ends it.
+	Stalls bool
+}
+
+// Counters is what a driver needs of a *counters.Store.
+type Counters interface {
+	// Env returns the variables that make a process write its counters to the store when it exits.
+	Env() []string
+	// Save adds the counters of a running process, and reports whether it has any.
+	Save(pid int) bool
+	// Ended records that a server has ended.
+	Ended(CountersFate)
+	// Collect adds up the files of the processes that have exited.
+	Collect()
+}
+
+// CountersFate says what became of a server's counters.
+type CountersFate int
+
+// The fates.
+const (
+	CountersKept    CountersFate = iota // they were saved, or the server wrote them
+	CountersCrashed                     // the server crashed, and so wrote none
+	CountersLost                        // they are missing for any other reason
+)
+
+// Probes is what a driver needs of a *probes.Set.
+type Probes interface {
+	// Env returns the environment of a server that starts in ctx, given its usual one.
+	Env(ctx context.Context, usual []string) []string
+}

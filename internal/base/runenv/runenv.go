@@ -1,0 +1,69 @@
+// Package runenv has what is fixed for a run, as one struct. The struct travels in a context, because released signatures such as
+// oracle.Driver.Start, client.Dial and runner.Run have no other argument that could take it. An option that can be an argument does not belong here.
+//
+// The package only holds the values. The function that each field names sets the field, and its package gives the value an effect.
+package runenv
+
+import (
+	"context"
+	"net"
+	"net/netip"
+)
+
+// Env is the environment in which a run starts servers and talks to them. The zero value stands for real time, plain TCP on loopback, the usual
+// time limits and no instruments.
+//
+// A part of a run may work in a changed copy. For example, one episode has a virtual Clock, and the reference is opened without Counters.
+type Env struct {
+	// ClockChoice is the value of --clock: "real", "virtual", or empty to let a probe decide (clock.Choose).
+	ClockChoice string
+	// Clock is the servers' virtual time, or nil for real time (clock.With).
+	Clock Clock
+	// Scheduler takes over the server that starts next. It is nil in real time (clock.WithScheduler).
+	Scheduler Scheduler
+	// Simulated is set if slotdiff's own time is not the machine's, as in testing/synctest. The machine's load is then ignored (resources.Simulated).
+	Simulated bool
+
+	// Slowdown is the factor by which time limits are stretched. Zero means that nobody has chosen one (slowdown.With).
+	Slowdown int
+	// Load moves deadlines while the machine is busy. If it is nil, deadlines are fixed (slowdown.Watch).
+	Load LoadMeter
+	// Waits lists what slotdiff is waiting for, so that a progress line can show it. It may be nil (slowdown.WithWaits).
+	Waits WaitList
+
+	// Dialer connects to servers without sockets. If it is nil, connections use TCP (transport.WithDialer).
+	Dialer func(netip.AddrPort) (net.Conn, error)
+	// TLS is how servers are started and connections are wrapped. If it is nil, they use plain text (transport.With).
+	TLS *TLS
+	// AllowedNets are the networks besides loopback whose addresses servers may be given (loopback.Allow).
+	AllowedNets []netip.Prefix
+	// Isolated is set in a network namespace that has only loopback, where servers may be given any address (loopback.Isolated).
+	Isolated bool
+
+	// Counters receives the coverage counters of a driver's servers. The driver reads the field when it is opened. It may be nil (counters.With).
+	Counters Counters
+	// Probes finds the lines that a driver's servers execute. The driver reads the field when it is opened. It may be nil (probes.With).
+	Probes Probes
+	// ProbeTable is the file in which the servers of one episode mark their hits. If it is empty, they use the common table (probes.Set.Watch).
+	ProbeTable string
+	// WantLeaks makes a driver end the servers of a sanitizer build cleanly, so that they report leaks. The driver reads the field when it is
+	// opened (crash.WantLeaks).
+	WantLeaks bool
+}
+
+type key struct{}
+
+// Of returns a copy of the environment of ctx, or the zero value if ctx has none.
+func Of(ctx context.Context) Env {
+	if env, ok := ctx.Value(key{}).(*Env); ok {
+		return *env
+	}
+	return Env{}
+}
+
+// With returns a context whose environment is a copy that change has edited. The environment of ctx stays as it is.
+func With(ctx context.Context, change func(*Env)) context.Context {
+	env := Of(ctx)
+	change(&env)
+	return context.WithValue(ctx, key{}, &env)
+}
