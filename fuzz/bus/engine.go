@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -366,10 +367,10 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 		case onBoth:
 			r.candidate = report(false)
 			r.candidate.Asked, r.candidate.Key = &triage.Answer{OnBoth: true}, f.inheritedKey()
-		case f.bothHang && e.env.OnlyNew: // the input or the machine may be to blame
+		case f.bothHang && e.referenceKind() == refkind.OtherBuild: // the input or the machine may be to blame
 			r.candidate = report(false)
 			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, triage.HangOfBoth(e.gate != nil), "hang of both sides"
-		case f.kind.OfOracle() && e.env.OnlyNew:
+		case f.kind.OfOracle() && e.referenceKind() == refkind.OtherBuild:
 			r.candidate = report(false)
 		default:
 			r.candidate = e.seen.candidate(f.signature(), report)

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -102,7 +103,7 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case) (r result) {
 
 // asksReference reports whether the reference is another build that gets the unsafe inputs too.
 func (e *Engine) asksReference() bool {
-	return e.env.OnlyNew && (e.gate != nil || triage.CanAsk(e.env.Oracle, e.env.Target))
+	return e.referenceKind() == refkind.OtherBuild && (e.gate != nil || triage.CanAsk(e.env.Oracle, e.env.Target))
 }
 
 // runUntilFailure gives the case of a known bug its [attempts], and returns the last.

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file decides which packets of the matrix go to which side. The recording says which are unsafe, never the model. Fuzz garbage
@@ -40,7 +41,7 @@ func (e *Engine) sendSafeMatrix(ctx context.Context, b *batch) []result {
 
 // cannotCompareMatrix returns why the answers of the matrix would show nothing new, or "".
 func (e *Engine) cannotCompareMatrix() outcomes.Outcome {
-	lacksViews := e.gaps.uncounted && !e.env.OnlyNew // the link of every packet would seem to be lost
+	lacksViews := e.gaps.uncounted && e.referenceKind() != refkind.OtherBuild // the link of every packet would seem to be lost
 	switch {
 	case e.env.Baseline.Predates().Has(checks.PacketMatrix):
 		return outcomes.OldBaseline
@@ -83,7 +84,7 @@ func (e *Engine) sendUnsafeMatrix(ctx context.Context, b *batch, failed []string
 		return []result{leftOut(outcomes.OldBaseline, slices.Concat(defined, undefined)...)}
 	}
 	defer holdModelToRecording(ctx, sheets)
-	if !e.env.OnlyNew || e.cannotCompareMatrix() != "" || !e.asksReference() {
+	if e.referenceKind() != refkind.OtherBuild || e.cannotCompareMatrix() != "" || !e.asksReference() {
 		jobs, repeats := withoutBugs(slices.Concat(defined, undefined), failed)
 		return append(e.runSheets(ctx, b, jobs), leftOut(outcomes.Held, repeats...))
 	}

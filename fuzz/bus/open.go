@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/portion"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -42,6 +43,8 @@ func newEngine(ctx context.Context, env campaign.Env, lanes int, garbage bool) (
 	}
 	return e, nil
 }
+
+func (e *Engine) referenceKind() refkind.Kind { return refkind.OfFuzzer(e.env.Oracle, e.env.OnlyNew) }
 
 func (e *Engine) open(ctx context.Context) (err error) {
 	env := &e.env
@@ -73,7 +76,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 	} else {
 		e.gaps.Dialect = feature.DialectOf(env.Oracle.Identity())
 	}
-	if compares && env.OnlyNew && len(e.gaps.commands) > 0 { // without --new, a gap is only a note
+	if compares && e.referenceKind() == refkind.OtherBuild && len(e.gaps.commands) > 0 { // without --new, a gap is only a note
 		if err := e.findLost(ctx); err != nil {
 			return err
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -359,7 +360,7 @@ func TestVariesOnNewServers(t *testing.T) {
 				t.Fatalf("%+v, %v", f, err)
 			}
 			asking.Store(true)
-			answer, _ := ln.varies(t.Context(), onePing(), f, false)
+			answer, _ := ln.varies(t.Context(), onePing(), f, refkind.Trusted)
 			if got := answer != nil; got != want || asked.Load() < 3 {
 				t.Errorf("varies is %t after %d starts of the reference", got, asked.Load())
 			}

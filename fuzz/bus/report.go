@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -103,11 +104,14 @@ func (e *Engine) announce(b *batch, out *outcome) {
 func (e *Engine) examine(ctx context.Context, b *batch, out *outcome) *triage.Candidate {
 	r := &reduction{engine: e, original: out}
 	defer r.release()
-	stream := triage.Stream{Input: soloStream{e, out}, Place: out.name, TwoBuilds: e.env.OnlyNew}
+	stream := triage.Stream{Input: soloStream{e, out}, Place: out.name, Reference: e.referenceKind()}
+	if e.references == nil {
+		stream.Reference = refkind.None
+	}
 	var reduced bool
 	out.asked, reduced = stream.ExamineFailure(campaign.Overtime(ctx), register.Of(e.env.Oracle, e.env.Target), triage.StreamFailure{
 		Kind: out.kind, Signature: out.signature, Compared: out.compared != nil, OnBoth: out.onBoth,
-		Repeated: e.steer.repeated(e.gaps.Dialect, out) != nil, HasReference: e.references != nil,
+		Repeated: e.steer.repeated(e.gaps.Dialect, out) != nil,
 		Shrink:   func() (subject.Repeatable, failures.Signature) { return r.run(ctx) },
 		Announce: func() { e.announce(b, out) },
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file runs the packets of one sheet of the matrix, and reports what they show.
@@ -52,7 +53,7 @@ func (e *Engine) sheetConfig(sheet *scenario.Case, check sheetCheck) runner.Conf
 	if check == targetSurvives {
 		return cfg
 	}
-	isRecorded := sheet != nil && !e.env.OnlyNew && !e.env.Unrecorded && sheet.Header.Recorded == e.env.Oracle.Identity().Short()
+	isRecorded := sheet != nil && e.referenceKind() != refkind.OtherBuild && !e.env.Unrecorded && sheet.Header.Recorded == e.env.Oracle.Identity().Short()
 	if !isRecorded {
 		cfg.Oracle, cfg.Explore = e.env.Oracle, true
 	}
@@ -171,7 +172,7 @@ func (r *result) countAccepted(res *verdict.Result, step *verdict.Step) {
 // the packets did. The earlier packets are part of the case, but the reduction first tries it without them.
 func (e *Engine) sheetCandidate(job sheetJob, earlier, failed []*scenario.Step, res *verdict.Result, causes []cause.Cause) triage.Candidate {
 	own := causes[len(causes)-1] // if both sides have failed in different ways, that is the target's
-	isInherited := e.env.OnlyNew && failAlike(res, causes)
+	isInherited := e.referenceKind() == refkind.OtherBuild && failAlike(res, causes)
 	if isInherited { // the reference has shown enough, so the finding is about the target alone
 		job.check = targetSurvives
 		if own.Kind == triage.OracleCorrupt {

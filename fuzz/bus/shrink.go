@@ -115,7 +115,7 @@ func (e *Engine) comparedCandidate(ctx context.Context, ln *lane, ep *busgen.Epi
 	if lasting := reproduced && !last.persistent.IsZero(); lasting || !reduces {
 		return c, strays
 	}
-	asked, vanished := ln.varies(campaign.Overtime(ctx), small, last, e.env.OnlyNew)
+	asked, vanished := ln.varies(campaign.Overtime(ctx), small, last, e.referenceKind())
 	c.Asked, c.Stable = asked, asked == nil && last.answers != nil
 	if vanished && !reproduced {
 		triage.SeenOnce(c)

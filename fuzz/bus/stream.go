@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file makes streams of packets repeatable for triage, which decides how often they run and on which side.
@@ -63,7 +64,7 @@ func (ln *lane) unmark(f *failure) {
 // varies returns nil unless the oracle gives the target's answer too, in the place of a difference. It reruns the episode on the lane, because a
 // case sends its packets at another pace and may not have the race. If every run gets new servers, each of which waits two seconds, the runs of a
 // round get lanes of their own. vanished is as in [triage.Stream.ExamineDifference].
-func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBuilds bool) (_ *triage.Answer, vanished bool) {
+func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, reference refkind.Kind) (_ *triage.Answer, vanished bool) {
 	if f.place == "" {
 		return nil, false
 	}
@@ -78,7 +79,7 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBu
 		defer other.close()
 		lanes <- other
 	}
-	stream := triage.Stream{Input: comparedStream{lanes, e, f}, Place: f.place, TwoBuilds: twoBuilds}
+	stream := triage.Stream{Input: comparedStream{lanes, e, f}, Place: f.place, Reference: reference}
 	return stream.ExamineDifference(ctx, f.whole[1:], f.whole[:1], len(lanes))
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file has what a campaign does with its collection of bugs.
@@ -88,7 +89,7 @@ func (r *runner) reproduced(findings []*triage.Group) *bugpage.Page {
 	decides := func(g *triage.Group) bool {
 		o := g.Outcome()
 		isAccepted := o == outcome.Accepted && (g.Signature == b.Signature || g.Signature.Matches(b.Signature))
-		return policy.Exit(o) == outcome.ExitDifferent || isAccepted || policy.OnlyNew && o.IsInherited()
+		return policy.Exit(o) == outcome.ExitDifferent || isAccepted || r.referenceKind() == refkind.OtherBuild && o.IsInherited()
 	}
 	if b == nil || slices.ContainsFunc(findings, decides) {
 		return nil

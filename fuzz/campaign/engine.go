@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -238,4 +239,6 @@ func (env *Env) Pair(reference feature.Server) caserunner.Config {
 
 // SendsKnownBugs reports whether the inputs that trigger a known bug of the oracle's series are sent like any others. A build that was not
 // recorded may have the fix, and if it does not, the failure is inherited and does not count.
-func (env *Env) SendsKnownBugs() bool { return env.OnlyNew && env.Unrecorded }
+func (env *Env) SendsKnownBugs() bool {
+	return refkind.OfFuzzer(env.Oracle, env.OnlyNew) == refkind.OtherBuild && env.Unrecorded
+}

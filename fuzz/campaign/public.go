@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file builds what a CI job may publish of a campaign, as [evidence.Summary.WithoutShipped] does of a run. It names the findings, the
@@ -35,7 +36,15 @@ func (s *Summary) isPublic(g *triage.Group) bool {
 		return !onReference
 	}
 	failsOtherwise := g.Reference != "" && g.Reference != failure.Signature("").String()
-	return judge.Public(g.Outcome(), s.Oracle != noOracle, onReference || failsOtherwise || g.Noise > 0)
+	return judge.Public(g.Outcome(), s.referenceKind(), onReference || failsOtherwise || g.Noise > 0)
+}
+
+// referenceKind returns the kind of reference that a stored campaign has had.
+func (s *Summary) referenceKind() refkind.Kind {
+	if s.Oracle == noOracle {
+		return refkind.None
+	}
+	return refkind.OfLive(s.Policy.OnlyNew)
 }
 
 // public returns the summary in which findings that are not public are only counted. It is s itself if nothing has to be withheld.

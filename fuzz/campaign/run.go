@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -270,8 +271,14 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 	}
 }
 
+func (r *runner) referenceKind() refkind.Kind {
+	return refkind.OfFuzzer(r.opts.Triage.Oracle, r.opts.Triage.OnlyNew)
+}
+
 func (r *runner) policy() outcome.Policy {
-	return outcome.Policy{OnlyNew: r.opts.Triage.OnlyNew, FailFlaky: r.opts.FailFlaky, KeepsUnclear: r.opts.Triage.Bugs.IsStored()}
+	p := r.referenceKind().ExitPolicy()
+	p.FailFlaky, p.KeepsUnclear = r.opts.FailFlaky, r.opts.Triage.Bugs.IsStored()
+	return p
 }
 
 // stateEvery is the least time between two writes of the state.

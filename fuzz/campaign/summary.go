@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // Summary is the result of a campaign, and the content of summary.json.
@@ -143,7 +144,7 @@ func bySeverity(a, b *triage.Group) int {
 
 func rank(g *triage.Group) int {
 	order := []verdict.Verdict{verdict.Fail, verdict.Unknown, verdict.OracleFault, verdict.Known}
-	return len(order)*slices.Index(order, verdictOf(g, outcome.Policy{OnlyNew: true})) + slices.Index(order, g.Verdict())
+	return len(order)*slices.Index(order, verdictOf(g, refkind.OtherBuild.ExitPolicy())) + slices.Index(order, g.Verdict())
 }
 
 const (

@@ -3,6 +3,8 @@ package campaign
 import (
 	"context"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file has all the deadlines of a campaign. Engines and the judge only count runs, and stop when their context ends.
@@ -61,7 +63,7 @@ type phases struct {
 func (r *runner) timetable(ctx context.Context) timetable {
 	d, plan := r.opts.Duration, timetable{start: time.Now(), search: r.opts.Duration}
 	more := min(d/overtimeShare, maxOvertime)
-	if r.policy().OnlyNew {
+	if r.referenceKind() == refkind.OtherBuild {
 		more = maxOvertime
 	}
 	plan.firstEpisode, plan.reducing = d+more, d-min(d/reserveShare, maxReserve)
@@ -101,7 +103,7 @@ func (r *runner) fitToTurn(plan *timetable, t *turn) {
 // searching returns the current end of the search. With two builds it reserves time for one trial, but at most half of the search time.
 func (r *runner) searching(plan timetable) time.Duration {
 	d := plan.search
-	if !r.policy().OnlyNew {
+	if r.referenceKind() != refkind.OtherBuild {
 		return d
 	}
 	paused, trial := r.source.Paused()

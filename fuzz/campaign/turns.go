@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -216,7 +217,7 @@ func (s *Summary) targetMayObstruct(engine string) bool {
 	onReference := t.Ruled[outcome.ReferenceLacks]+t.Ruled[outcome.ReferenceStops] > 0 ||
 		slices.ContainsFunc(s.Findings, func(g *triage.Group) bool { return g.Ruling.IsInherited() || g.Kind.OfOracle() })
 	switch {
-	case s.Unsuited, s.Policy.OnlyNew && onReference:
+	case s.Unsuited, s.referenceKind() == refkind.OtherBuild && onReference:
 		return false
 	case t.Episodes == 0:
 		return s.took() >= ampleEpisodes*profileOf(engine).episode

@@ -40,6 +40,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -51,9 +52,8 @@ type Engine struct {
 	oracle, target live.Side
 	baseline       *baseline.Baseline
 	// avoid is nil without a stored collection, so that a schedule depends only on its seed.
-	avoid *avoid.List
-	// alone is set if there is no oracle, and twoBuilds if that is an older build of the target.
-	alone, twoBuilds bool
+	avoid         *avoid.List
+	referenceKind refkind.Kind
 	// control is set if the target is the oracle's own server, so that its crashes are the oracle's.
 	control  bool
 	register register.Register
@@ -82,12 +82,15 @@ type Engine struct {
 
 // New probes the servers. Without an oracle, the checks alone decide.
 func New(ctx context.Context, env campaign.Env, opts Options) (_ *Engine, err error) {
-	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, register: register.Of(env.Oracle, env.Target), alone: env.Oracle == nil}
+	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, register: register.Of(env.Oracle, env.Target)}
+	if env.Oracle != nil {
+		e.referenceKind = refkind.OfLive(env.OnlyNew)
+	}
 	if env.Bugs.IsStored() {
 		e.avoid = env.Bugs.Avoidance(e.Name())
 	}
 	e.opts.Plan.Upgrade = opts.Old != nil
-	if e.alone {
+	if e.referenceKind == refkind.None {
 		err = e.probeAlone(ctx, env)
 	} else {
 		err = e.probeBoth(ctx, env)
@@ -165,7 +168,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	}
 	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
 	onlyStarved := target.Starved && len(target.Violations) == 0 && err == nil
-	if onlyStarved && !e.alone && e.targetOverloadsMachine(ctx, s) {
+	if onlyStarved && e.referenceKind.IsLive() && e.targetOverloadsMachine(ctx, s) {
 		target.Starved, target.Violations = false, []*record.Violation{target.Awaited}
 	}
 	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference), Held: held}
@@ -212,11 +215,11 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 // needsReference reports whether an episode runs on the reference too. Otherwise that runs only in triage, if a check fails. In virtual time the
 // older of two builds always runs, so that it gets as many chances to show a rare bug.
 func (e *Engine) needsReference(s *sim.Schedule) bool {
-	return !e.alone && (e.opts.Schedule != nil || plan.NeedsReference(s) || e.twoBuilds && e.means.Virtual)
+	return e.referenceKind.IsLive() && (e.opts.Schedule != nil || plan.NeedsReference(s) || e.referenceKind == refkind.OtherBuild && e.means.Virtual)
 }
 
 func (e *Engine) whyWaived() string {
-	if e.alone {
+	if e.referenceKind == refkind.None {
 		return "the target always does so, as Valkey does by design"
 	}
 	return "the reference does it too"
@@ -312,7 +315,7 @@ func (e *Engine) runSide(ctx context.Context, s *sim.Schedule, side live.Side, o
 		Name: e.inputOf(s).Name(), File: func() (string, []byte) { return scheduleFile, saved(s) },
 		Repeat: func(ctx context.Context, d oracle.Driver) {
 			side := e.target
-			if !e.alone && d == e.oracle.New.Driver {
+			if e.referenceKind.IsLive() && d == e.oracle.New.Driver {
 				side = e.oracle
 			}
 			_, _, _ = e.runOn(ctx, s, opts, side) // the register has its failures

@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
@@ -32,7 +33,7 @@ import (
 // fakeEngine has a target that fails whenever n3 is upgraded. The oracle does so from its run number oracleFrom on.
 func fakeEngine(oracleFrom int) *Engine {
 	e := &Engine{opts: Options{Plan: plan.Options{Shards: 3, Replicas: 1, Upgrade: true}}, target: live.Side{New: &live.Server{}}}
-	e.register = register.New()
+	e.register, e.referenceKind = register.New(), refkind.Trusted
 	e.room = semaphore.NewWeighted(12)
 	e.Replay = func(path string) string { return "replay " + path }
 	oracleRuns := make(chan struct{}, oracleFrom)

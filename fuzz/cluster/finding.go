@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
@@ -35,7 +36,7 @@ func (e *Engine) candidateOf(s *sim.Schedule, v *record.Violation, failed, other
 	// Only virtual time repeats exactly, so only there does the same violation at the same step show that the reference has the bug too.
 	same := other.Find(v)
 	bothFailAlike := in.Virtual() && same != nil && same.Steps == v.Steps
-	if e.twoBuilds && !ofOracle && bothFailAlike {
+	if e.referenceKind == refkind.OtherBuild && !ofOracle && bothFailAlike {
 		f.Shared = f.Signature
 	}
 	return triage.Candidate{Failure: f}

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
@@ -25,7 +26,7 @@ func (e *Engine) Format() subject.Format {
 		return e.inputOf(s)
 	})
 	f.Replay, f.Register, f.Avoid = e.Replay, e.register, e.avoid
-	f.HasReference, f.Paired, f.Given = !e.alone, !e.alone, e.opts.Schedule != nil
+	f.Reference, f.LooseTiming, f.Given = e.referenceKind, true, e.opts.Schedule != nil
 	return f
 }
 
@@ -74,7 +75,7 @@ func NeedsOnlyTarget(text []byte, s failure.Signature) bool {
 func (in input) Run(ctx context.Context, r subject.Request) (target, reference subject.Run, err error) {
 	e := in.engine
 	s, opts := in.Schedule, in.options
-	if plan.Upgrades(s) && !e.opts.Plan.Upgrade || !e.canMove(s) || e.alone && isMeasurement(r.Sought) {
+	if plan.Upgrades(s) && !e.opts.Plan.Upgrade || !e.canMove(s) || e.referenceKind == refkind.None && isMeasurement(r.Sought) {
 		return target, reference, nil
 	}
 	opts.Sought, opts.GoesOn = r.Sought, in.Virtual()
@@ -85,7 +86,7 @@ func (in input) Run(ctx context.Context, r subject.Request) (target, reference s
 	}
 	var ours, theirs *record.Run
 	switch {
-	case r.Target && r.Reference && !e.alone || isMeasurement(r.Sought):
+	case r.Target && r.Reference && e.referenceKind.IsLive() || isMeasurement(r.Sought):
 		ours, theirs, err = e.runOn(ctx, s, opts, e.target, e.oracle)
 	case r.Target:
 		ours, theirs, err = e.runOn(ctx, s, opts, e.target)

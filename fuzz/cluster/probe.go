@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -36,8 +37,8 @@ func (e *Engine) canMove(s *sim.Schedule) bool {
 }
 
 func (e *Engine) probeBoth(ctx context.Context, env campaign.Env) error {
-	e.reference, e.twoBuilds = bugs.Detect(env.Oracle.Identity()), env.OnlyNew
-	e.control = e.opts.Old == nil && !env.OnlyNew && env.Target.Identity().String() == env.Oracle.Identity().String()
+	e.reference = bugs.Detect(env.Oracle.Identity())
+	e.control = e.opts.Old == nil && e.referenceKind == refkind.Trusted && env.Target.Identity().String() == env.Oracle.Identity().String()
 	judge, err := e.probe(ctx, env.Oracle, nil)
 	if err != nil {
 		return err

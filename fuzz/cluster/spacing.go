@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -30,7 +31,7 @@ var votesTooSoon = &record.Violation{Check: record.Votes, Cause: check.VotesTooS
 // waiversFor returns the waivers for a run that seeks a failure. A target that has set its own policies cannot waive a bug that was found against a
 // reference.
 func (e *Engine) waiversFor(sought failure.Signature) *live.Waivers {
-	if e.alone && sought == votesTooSoon.Signature() {
+	if e.referenceKind == refkind.None && sought == votesTooSoon.Signature() {
 		return nil
 	}
 	return &e.waivers

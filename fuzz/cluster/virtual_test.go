@@ -16,13 +16,14 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
 // narrow returns an engine without a reference. Its target fails a check in virtual time, under the seed 1, if a schedule has an op.
 func narrow(check record.Check, op string) *Engine {
 	e := fakeEngine(0)
-	e.alone, e.opts.Plan, e.means = true, plan.Options{Shards: 3, Replicas: 1, Faults: plan.All}, plan.Means{Virtual: true}
+	e.referenceKind, e.opts.Plan, e.means = refkind.None, plan.Options{Shards: 3, Replicas: 1, Faults: plan.All}, plan.Means{Virtual: true}
 	e.target.Virtual, e.oracle.Virtual = true, true
 	e.processors = semaphore.NewWeighted(1)
 	e.run = func(_ context.Context, s *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
@@ -65,7 +66,7 @@ func TestFailureThatTheReferenceHasShownNeedsOtherSeeds(t *testing.T) {
 	op, _ := opsOfSeedOne()
 	for _, shown := range []bool{false, true} {
 		e := narrow(record.Saved, op)
-		if e.alone = false; shown {
+		if e.referenceKind = refkind.Trusted; shown {
 			e.register.Reference.Add(t.Context(), record.Violated(record.Saved, "broken", "").Signature(), "")
 		}
 		if g := investigateWith(t, e, true); (g.Verdict() == verdict.Fail) == shown {
@@ -77,7 +78,7 @@ func TestFailureThatTheReferenceHasShownNeedsOtherSeeds(t *testing.T) {
 func TestFailureOfBothBuildsNeedsNoRerun(t *testing.T) {
 	e := narrow(record.Saved, "")
 	var runs atomic.Int32
-	e.alone, e.twoBuilds = false, true
+	e.referenceKind = refkind.OtherBuild
 	e.run = func(context.Context, *sim.Schedule, live.Side, live.Options) (*record.Run, error) {
 		runs.Add(1)
 		return &record.Run{Complete: true, Violations: []*record.Violation{record.Violated(record.Saved, "broken", "")}}, nil

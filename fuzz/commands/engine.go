@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -102,6 +103,8 @@ func New(opts Options) *Engine {
 	}
 }
 
+func (e *Engine) referenceKind() refkind.Kind { return refkind.OfLive(e.opts.OnlyNew) }
+
 // Close stops the nodes.
 func (e *Engine) Close() error {
 	e.bed.close()
@@ -131,7 +134,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 		e.bed.close()
 		stats.Cut, e.lastSent, err = 1, nil, nil
 	}
-	if failed, ok := errors.AsType[sideError](err); ok && failed.side.index == oracleSide && e.opts.OnlyNew {
+	if failed, ok := errors.AsType[sideError](err); ok && failed.side.index == oracleSide && e.referenceKind() == refkind.OtherBuild {
 		err = campaign.UnsuitedError(err.Error()) // the reference may be another build of an immature server
 	}
 	if err != nil && ctx.Err() != nil {
@@ -169,7 +172,7 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 		if d.fault != faultDiffers {
 			e.stopFailed()
 		}
-		inherited := e.onBoth(d) || d.side == oracleSide && e.opts.OnlyNew
+		inherited := e.onBoth(d) || d.side == oracleSide && e.referenceKind() == refkind.OtherBuild
 		if d.fault == faultCrash && inherited {
 			e.steer.crashed(d.cause(), ep.support, ep.p.sent)
 		}
@@ -209,7 +212,7 @@ func (e *Engine) onBoth(d *difference) bool { return d.onBoth() && e.opts.Oracle
 // worthShrinking reports whether a difference has not been seen before, and may count.
 func (e *Engine) worthShrinking(d *difference) bool {
 	ofOracle := d.fault != faultDiffers && d.side == oracleSide
-	return e.notes[d.cause()] == "" && !e.onBoth(d) && !(ofOracle && e.opts.OnlyNew)
+	return e.notes[d.cause()] == "" && !e.onBoth(d) && !(ofOracle && e.referenceKind() == refkind.OtherBuild)
 }
 
 // faultKinds maps a fault and the side that has it to the kind of finding.

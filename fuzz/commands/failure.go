@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -72,7 +73,7 @@ const maxRefusals = 3
 
 func (e *Engine) isRefusalOfNewBuild(err error) bool {
 	refused, ok := errors.AsType[sideError](err)
-	return e.opts.OnlyNew && declined(err) && ok && refused.side.index == targetSide
+	return e.referenceKind() == refkind.OtherBuild && declined(err) && ok && refused.side.index == targetSide
 }
 
 // reuse is setUp for a short list of commands; see [testbed.reuse].
@@ -96,7 +97,7 @@ func (bed *testbed) bothStalled() bool {
 // campaign may have left, and without this candidate such a campaign would pass. If both of two builds had stalled, the stream is only
 // cut, as with [errBothSilent].
 func (e *Engine) queueInterrupted() (cut bool) {
-	if e.opts.OnlyNew && e.bed.bothStalled() {
+	if e.referenceKind() == refkind.OtherBuild && e.bed.bothStalled() {
 		return true
 	}
 	for _, s := range slices.Backward(e.bed.sides[:]) {

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -51,7 +52,7 @@ func (e *Engine) prepare(ctx context.Context) error {
 		return fmt.Errorf("%w; use --without config to leave the configuration alone", err)
 	}
 	for _, d := range disputed {
-		if e.opts.OnlyNew {
+		if e.referenceKind() == refkind.OtherBuild {
 			e.queueSetting(t, d[0], d[1])
 		}
 	}
@@ -93,7 +94,7 @@ func (e *Engine) chooseLayout(ctx context.Context) (*cmdgen.Topology, error) {
 
 // failsOnReference reports whether the reference of two builds also fails to set up a topology. Only then may the engine skip that layout.
 func (e *Engine) failsOnReference(ctx context.Context, t *cmdgen.Topology) bool {
-	if !e.opts.OnlyNew {
+	if e.referenceKind() != refkind.OtherBuild {
 		return false
 	}
 	opts := e.opts

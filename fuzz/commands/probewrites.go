@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // timeForWrites is the time that a campaign of two builds must have left to probe each write. On a slow server that takes half a minute, and two
@@ -26,7 +27,7 @@ func (e *Engine) probeWrites(ctx context.Context, t *cmdgen.Topology) (differing
 	if err != nil {
 		return 0, err
 	}
-	if e.opts.OnlyNew && !campaign.Allows(ctx, timeForWrites) {
+	if e.referenceKind() == refkind.OtherBuild && !campaign.Allows(ctx, timeForWrites) {
 		return 0, nil
 	}
 	for i := range cat.All {

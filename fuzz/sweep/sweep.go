@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/internal/base/parallel"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -107,7 +108,7 @@ func (e *Engine) startsWith(ctx context.Context, set setting) bool {
 		name, value, _ := strings.Cut(directive, "=")
 		spec.Directives = append(spec.Directives, [2]string{name, value})
 	}
-	return e.env.OnlyNew && register.TryStart(ctx, e.env.Target, spec) == nil // between two builds, a refusal is a finding
+	return e.referenceKind() == refkind.OtherBuild && register.TryStart(ctx, e.env.Target, spec) == nil // between two builds, a refusal is a finding
 }
 
 // chains returns the variants of an episode. The episodes of a campaign go through all cases, in an order that its seed decides.
@@ -163,3 +164,5 @@ func Variant(c *scenario.Case, names ...string) (*scenario.Case, error) {
 	v.finish(c, names)
 	return runner.Validate(v.c)
 }
+
+func (e *Engine) referenceKind() refkind.Kind { return refkind.OfFuzzer(e.env.Oracle, e.env.OnlyNew) }

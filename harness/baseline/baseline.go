@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -38,13 +39,14 @@ type Baseline struct {
 	noBase  bool                 // the run has no commit to spend entries by
 	offers  bool                 // see [Baseline.Offer]
 	pruned  bool                 // what is fixed has been removed from the user's files
-	onlyNew bool                 // see [Baseline.OnlyNew]
 	unheld  bool                 // see [Baseline.SendKnownBugs]
 	migrate bool                 // see [Baseline.Migrate]
 	*known.Set
 
 	recorded          witness.References // of the built-in lists in use
 	target, reference oracle.Identity
+	// referenceKind is another build after [Baseline.OnlyNew]. A baseline treats all other kinds alike.
+	referenceKind refkind.Kind
 
 	mu      sync.Mutex         // guards what follows
 	added   []known.Difference // the findings of a fuzz campaign
@@ -144,7 +146,7 @@ func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.S
 		if kind := cause.Kind(v.Kind); kind == cause.Divergence || kind == cause.Invariant {
 			found[i] = b.AcceptCause(c, v)
 		}
-		if v := &found[i]; b.onlyNew && v.Outcome == outcome.FixedAnswer {
+		if v := &found[i]; b.referenceKind == refkind.OtherBuild && v.Outcome == outcome.FixedAnswer {
 			v.Known = "fixed: " + v.Bug
 		}
 	}
@@ -173,7 +175,7 @@ func (b *Baseline) Migrate() { b.migrate = b.file != "" }
 // check off, unless it states a format. It then has at least the checks that two builds began with.
 func (b *Baseline) OnlyNew() {
 	const firstForTwoBuilds = 4
-	b.onlyNew = true
+	b.referenceKind = refkind.OtherBuild
 	for _, d := range b.own {
 		if len(d.Omits)+len(d.Holds) == 0 && !slices.ContainsFunc(d.Entries, func(e known.Difference) bool { return e.Once == "" }) {
 			d.Format, d.BeforeProbe = max(firstForTwoBuilds, cmp.Or(d.Format, known.LatestFormat)), false
@@ -196,7 +198,7 @@ func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause 
 	v.Known, v.Ends = cmp.Or(v.Known, recorded.Known), v.Ends || recorded.Ends
 	if v.Known != "" {
 		v.Outcome = ""
-	} else if (b.file != "" || b.offers) && (v.Outcome == "" || !b.onlyNew) {
+	} else if (b.file != "" || b.offers) && (v.Outcome == "" || b.referenceKind != refkind.OtherBuild) {
 		v.Known, v.New, v.Outcome = "new for "+b.file, true, "" // [Baseline.Write] says what became of it
 	}
 	return v

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -66,7 +67,7 @@ func (b *Baseline) remarkOn(bug *bugs.Bug, c *scenario.Case, step *verdict.Step)
 	}
 	expected := c.StepList()[number-1].Original()
 	has := bug.ReleaseOf(b.reference)
-	if b.onlyNew { // the answer says whether one of two builds has the bug, and only in a step that the table names
+	if b.referenceKind == refkind.OtherBuild { // the answer says whether one of two builds has the bug, and only in a step that the table names
 		has = ""
 		for _, r := range all.WithRedis(c) {
 			if lines, ok := r.Answer(number, expected); ok && slices.Contains(steps, number) && runner.SameDespiteDialect(lines, step.Want) {

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -21,7 +22,7 @@ func (b *Baseline) BindForFuzzing(id oracle.Identity) {
 		switch named := slices.Index(b.lists, d); {
 		case named >= 0 && !againstRedis:
 			b.lists = slices.Delete(b.lists, named, named+1)
-		case named < 0 && againstRedis && !b.onlyNew && len(d.Entries) > 0 && d.Covers(id.Product, id.Version):
+		case named < 0 && againstRedis && b.referenceKind != refkind.OtherBuild && len(d.Entries) > 0 && d.Covers(id.Product, id.Version):
 			b.lists = append(b.lists, d)
 		}
 	}

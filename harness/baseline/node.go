@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -69,7 +70,7 @@ func entriesOf(bug *bugs.Bug) (text []byte) {
 // StaleOfNode describes the stale entries in the lists for the bundled node. The lists are about the recorded release, so a run against any
 // other reference, which may have the same fixes as the node, shows none.
 func (b *Baseline) StaleOfNode(fullRun bool) []string {
-	if b.onlyNew || b.reference.Product != "" && !b.reference.SameRelease(oracle.RecordedRelease()) {
+	if b.referenceKind == refkind.OtherBuild || b.reference.Product != "" && !b.reference.SameRelease(oracle.RecordedRelease()) {
 		return nil
 	}
 	stale := b.Stale(b.ofNode, fullRun)

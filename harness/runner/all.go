@@ -6,6 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -36,7 +37,7 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 		ev.Started, ev.Finished = counters.started, counters.finished
 	}
 	results := suite.Run(ctx, cases, suite.Config{
-		Play: attempt, Equip: cfg.equip, OnlyNew: cfg.OnlyNew, Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again,
+		Play: attempt, Equip: cfg.equip, OnlyNew: cfg.referenceKind() == refkind.OtherBuild, Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again,
 		FailFast: cfg.FailFast, Events: suite.Events(ev),
 	})
 	if counters != nil {

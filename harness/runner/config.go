@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -131,13 +132,22 @@ type Proven struct {
 	differing differingKinds
 }
 
+// referenceKind returns what the target is compared with. It follows Oracle, which [Run] removes for a case that needs none.
+func (cfg Config) referenceKind() refkind.Kind { return refkind.Of(cfg.Oracle, cfg.OnlyNew) }
+
+// against returns cfg for a run that belongs to a comparison with that kind of reference, even if only one side runs.
+func (cfg Config) against(reference refkind.Kind) Config {
+	cfg.OnlyNew = reference == refkind.OtherBuild
+	return cfg
+}
+
 // trusts reports whether [Config.TrustRecording] applies to an oracle. Another reference than Redis 8.6 gets the same checks as the target,
 // because their commands can change its answers: Valkey lists slots twice in the first CLUSTER NODES after CLUSTER SHARDS.
 func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
-	return cfg.TrustRecording && !cfg.OnlyNew && !c.Loose && c.Header.Recorded == d.Identity().Short() && !isForeign(c, d)
+	return cfg.TrustRecording && cfg.referenceKind() != refkind.OtherBuild && !c.Loose && c.Header.Recorded == d.Identity().Short() && !isForeign(c, d)
 }
 
 // probedTarget reports whether there is a server under test, and its features are known. Of two builds, either is one.
 func (cfg Config) probedTarget() bool {
-	return cfg.Probed != nil && (cfg.Target != nil || cfg.OnlyNew || cfg.Probed.Reference != nil)
+	return cfg.Probed != nil && (cfg.Target != nil || cfg.referenceKind() == refkind.OtherBuild || cfg.Probed.Reference != nil)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -31,7 +32,7 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 	if cfg.Oracle == nil || cfg.Target == nil || cfg.Explore {
 		return
 	}
-	if cfg.OnlyNew {
+	if cfg.referenceKind() == refkind.OtherBuild {
 		trial.Parallel = cfg.copies(c)
 		trial.Pair = &judge.Pair{
 			Without: func(steps []*verdict.Step) *judge.Case { return cfg.without(c, steps) },
@@ -47,7 +48,7 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 			trial.Pair.Cells = matrix.SheetOf(c).Split
 		}
 	}
-	trial.AsRecorded = !trial.Own && !cfg.OnlyNew && !isForeign(c, cfg.Oracle)
+	trial.AsRecorded = !trial.Own && cfg.referenceKind() != refkind.OtherBuild && !isForeign(c, cfg.Oracle)
 	trial.Reference = func(ctx context.Context) *verdict.Result { return Run(ctx, cfg.whole(c), cfg.referenceAlone(c)) }
 	trial.Target = func(ctx context.Context) *verdict.Result {
 		alone, own := cfg.whole(c), cfg
@@ -68,7 +69,7 @@ func (r *run) snapshotTrial() *judge.Case {
 		Rerun:     func(ctx context.Context) *verdict.Result { return Run(ctx, c, both) },
 		Reference: func(ctx context.Context) *verdict.Result { return Run(ctx, c, alone) },
 	}
-	if r.cfg.OnlyNew {
+	if r.cfg.referenceKind() == refkind.OtherBuild {
 		trial.Pair = new(judge.Pair)
 	}
 	return trial
@@ -84,7 +85,7 @@ func (cfg Config) copies(c *scenario.Case) int {
 	}
 	const plentyOfFiles, longWait = 1 << 14, 20 * time.Second
 	switch {
-	case !cfg.OnlyNew || matrix.IsSheet(c) || resources.Files() < plentyOfFiles:
+	case cfg.referenceKind() != refkind.OtherBuild || matrix.IsSheet(c) || resources.Files() < plentyOfFiles:
 		return sampleRuns
 	case suite.Waits(c) >= longWait:
 		return judge.LoneReruns
@@ -130,8 +131,9 @@ func (cfg Config) takesSnapshots() bool {
 func (cfg Config) referenceAlone(c *scenario.Case) Config {
 	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: Strict, Omit: cfg.Omit, OldChecks: cfg.OldChecks, starts: cfg.starts}
 	alone.Unrecorded, alone.SkipEnd, alone.asked = cfg.Unrecorded, cfg.SkipEnd, true
-	if cfg.OnlyNew {
-		alone.OnlyNew, alone.Probed, alone.leftOut = true, cfg.Probed, cfg.leftOut
+	if cfg.referenceKind() == refkind.OtherBuild {
+		alone = alone.against(refkind.OtherBuild)
+		alone.Probed, alone.leftOut = cfg.Probed, cfg.leftOut
 	}
 	if cfg.OmitIn != nil {
 		alone.Omit = cfg.OmitIn(c)

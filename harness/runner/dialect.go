@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -37,7 +38,7 @@ func (r *run) clash() string {
 	}
 	id := redis.Driver.Identity()
 	claimed := oracle.Identity{Version: cmp.Or(id.RedisVersion, id.Version)}
-	if r.cfg.OnlyNew && !redis.Server.HasSecret || !r.cfg.OnlyNew && !claimed.AtLeast(8, 0) {
+	if kind := r.cfg.referenceKind(); kind == refkind.OtherBuild && !redis.Server.HasSecret || kind != refkind.OtherBuild && !claimed.AtLeast(8, 0) {
 		return ""
 	}
 	return fmt.Sprintf("%s reads the internal secret of %s as an address for clients, so they cannot share a cluster",
@@ -65,6 +66,6 @@ func (p *Probed) HasBehaviorOf(c *scenario.Case, target oracle.Identity) bool {
 
 // byRecording reports whether a case is compared with its expected blocks although there is an oracle, which lacks its behavior.
 func (cfg Config) byRecording(c *scenario.Case) bool {
-	return cfg.Oracle != nil && cfg.Target != nil && !cfg.OnlyNew && !HasBehaviorOf(c, cfg.Oracle.Identity()) &&
+	return cfg.Oracle != nil && cfg.Target != nil && cfg.referenceKind() != refkind.OtherBuild && !HasBehaviorOf(c, cfg.Oracle.Identity()) &&
 		cfg.Probed.HasBehaviorOf(c, cfg.Target.Identity())
 }

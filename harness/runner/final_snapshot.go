@@ -13,13 +13,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // finalSnapshot compares the sides after the last step. It returns nil if the case has not shown that they should be in one state.
 func (r *run) finalSnapshot(ctx context.Context) *verdict.Step {
-	if r.res.Verdict != verdict.Pass && !r.cfg.OnlyNew || r.judge.Over() {
+	if r.res.Verdict != verdict.Pass && r.cfg.referenceKind() != refkind.OtherBuild || r.judge.Over() {
 		return nil
 	}
 	if r.res.End = r.withoutSnapshot(); r.res.End != "" {
@@ -62,7 +63,7 @@ func (r *run) withoutSnapshot() outcome.Outcome {
 // judgeSnapshot judges the final snapshot once the servers have stopped. Nothing was recorded for it, so timing could explain a difference.
 // It counts if the judge confirms it. One that comes only now and then makes the case flaky.
 func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
-	if step == nil || r.res.Verdict != verdict.Pass && !r.cfg.OnlyNew {
+	if step == nil || r.res.Verdict != verdict.Pass && r.cfg.referenceKind() != refkind.OtherBuild {
 		return
 	}
 	var tally judge.Tally

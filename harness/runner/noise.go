@@ -9,11 +9,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // maskBuilds hides what may differ between any two builds, such as their versions.
 func (r *run) maskBuilds(step *verdict.Step) {
-	if r.cfg.OnlyNew && step.Oracle != nil && step.Target != nil {
+	if r.cfg.referenceKind() == refkind.OtherBuild && step.Oracle != nil && step.Target != nil {
 		noise.MaskBuilds(step.Oracle, step.Target, r.cfg.Oracle.Identity().Version, r.cfg.Target.Identity().Version)
 	}
 }

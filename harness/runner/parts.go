@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -32,7 +33,7 @@ func (r *run) side(role verdict.Source, d oracle.Driver) execute.SideConfig {
 		method, r.missing = r.plan.Choose(r.cfg.Probed.common(), hook != "", canStartPeers(d))
 	}
 	waits, failures := &probed.waits, &probed.failures
-	if r.cfg.retry && !r.cfg.OnlyNew {
+	if r.cfg.retry && r.cfg.referenceKind() != refkind.OtherBuild {
 		waits, failures = new(execute.WaitRecord), nil
 	}
 	r.builders[role] = build.New(r.plan, method, build.Target{Server: probed.Server, Hook: hook, Failures: failures})
@@ -49,7 +50,7 @@ func (r *run) side(role verdict.Source, d oracle.Driver) execute.SideConfig {
 func (r *run) execution(ctx context.Context) execute.Config {
 	cfg := r.cfg
 	out := execute.Config{
-		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, Pair: cfg.OnlyNew, RetryPing: cfg.Again != nil,
+		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, Reference: cfg.referenceKind(), RetryPing: cfg.Again != nil,
 		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts, Strict: cfg.Probed != nil && !cfg.OldChecks,
 		LeftOut: cfg.leftOut, TargetFirst: judge.TargetFirst(ctx),
 	}
@@ -68,8 +69,8 @@ func (r *run) execution(ctx context.Context) execute.Config {
 func (r *run) comparison() compare.Config {
 	cfg := r.cfg
 	out := compare.Config{
-		Foreign: r.foreign, Pair: cfg.OnlyNew, Substitute: r.substituted(), Explore: cfg.Explore, FailFast: cfg.FailFast, Omit: cfg.Omit, Causes: cfg.Causes,
-		OldChecks: cfg.OldChecks || cfg.survivesOnly,
+		Foreign: r.foreign, Reference: cfg.referenceKind(), Substitute: r.substituted(), Explore: cfg.Explore, FailFast: cfg.FailFast,
+		Omit: cfg.Omit, Causes: cfg.Causes, OldChecks: cfg.OldChecks || cfg.survivesOnly,
 	}
 	if cfg.Oracle != nil {
 		out.Oracle = new(cfg.Oracle.Identity())

@@ -52,7 +52,7 @@ func confirmEnd(ctx context.Context, c *scenario.Case, cfg Config, first *verdic
 	}
 	note(first)
 	in := judge.Input{Parallel: parallel, Rerun: func(ctx context.Context) judge.Sample { return judge.Sample{Hit: note(Run(ctx, c, cfg))} }}
-	if judge.Try(ctx, in, judge.Observation{Class: judge.Broken}, judge.PolicyFor(false, sampleRuns)).Ruling != judge.Confirmed && len(whole) > 0 {
+	if judge.Try(ctx, in, judge.Observation{Class: judge.Broken}, judge.InRounds(sampleRuns)).Ruling != judge.Confirmed && len(whole) > 0 {
 		return whole[0]
 	}
 	slices.SortStableFunc(cut, func(a, b *verdict.Result) int { return EndOf(c, a).Step - EndOf(c, b).Step })

@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -19,7 +20,7 @@ import (
 
 // substituted reports whether the oracle is a substitute for the server that the case was recorded from.
 func (r *run) substituted() bool {
-	return r.cfg.Substitute && !r.cfg.OnlyNew && r.foreign && r.c.Header.Recorded == oracle.RecordedRelease().Short()
+	return r.cfg.Substitute && r.cfg.referenceKind() != refkind.OtherBuild && r.foreign && r.c.Header.Recorded == oracle.RecordedRelease().Short()
 }
 
 // runRecorded runs a case without the oracle, which is a substitute that has changed an answer.

@@ -18,9 +18,9 @@ func (r *run) input() register.Input {
 		File: func() (string, []byte) { return "repro" + scenario.Ext, text },
 		Repeat: func(ctx context.Context, d oracle.Driver) {
 			cfg := Config{
-				Target: d, Seed: first.Seed, Mode: Strict, OnlyNew: first.OnlyNew, Explore: first.Explore, Unrecorded: first.Unrecorded,
+				Target: d, Seed: first.Seed, Mode: Strict, Explore: first.Explore, Unrecorded: first.Unrecorded,
 				leftOut: first.leftOut, survivesOnly: true,
-			}
+			}.against(first.referenceKind())
 			if d == first.Target || first.Probed != nil && first.Probed.Reference != nil {
 				cfg.Probed, cfg.Mode = first.Probed, first.Mode
 			}

@@ -31,6 +31,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -122,7 +123,7 @@ func mayBeTiming(r *verdict.Result) bool {
 
 func newRun(p prepared, cfg Config) *run {
 	c := p.c.Case
-	foreign := !cfg.Explore && cfg.Target != nil && isForeign(c, cfg.Oracle) || cfg.OnlyNew && cfg.Oracle != nil
+	foreign := !cfg.Explore && cfg.Target != nil && isForeign(c, cfg.Oracle) || cfg.referenceKind() == refkind.OtherBuild && cfg.Oracle != nil
 	r := &run{prepared: p, cfg: cfg, foreign: foreign, builders: map[verdict.Source]*build.Builder{}, res: &verdict.Result{
 		Case: c.Name(), Scenario: cmp.Or(c.Header.Scenario, contract.NoScenario), Contract: c.Header.Contract,
 		Mode: cfg.Mode, Seed: cfg.Seed, Started: time.Now(), CaseText: scenario.Format(c),
@@ -249,7 +250,8 @@ func (r *run) lockstep(ctx context.Context, phase string, st *Reading) (*verdict
 func (r *run) close(ctx context.Context, healthy bool) {
 	ctx, cancel := r.sides.Within(ctx, endAllowance)
 	defer cancel()
-	passing := r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known || r.res.Verdict == verdict.Unknown && r.cfg.asked || r.cfg.OnlyNew
+	passing := r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known || r.res.Verdict == verdict.Unknown && r.cfg.asked ||
+		r.cfg.referenceKind() == refkind.OtherBuild
 	var step *verdict.Step
 	step, r.res.Sides = r.sides.Close(ctx, execute.Ending{
 		Check: healthy && passing && !r.judge.Over() && !r.cfg.SkipEnd, KillOracle: r.suspectsReused(), Count: healthy && r.readsCounts(ctx),

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
 )
 
@@ -23,7 +24,7 @@ import (
 
 // scores reports whether the answers of the run are the target's own, and are held to those of an authority.
 func (r *run) scores() bool {
-	return r.cfg.inSuite && r.cfg.probedTarget() && !r.cfg.OnlyNew && !r.cfg.despiteMissing && !r.c.Header.TargetOnly && !r.traits.Mixed
+	return r.cfg.inSuite && r.cfg.probedTarget() && r.cfg.referenceKind() != refkind.OtherBuild && !r.cfg.despiteMissing && !r.c.Header.TargetOnly && !r.traits.Mixed
 }
 
 // score sets [verdict.Step].Score and [verdict.Result].Skipped. It follows addGrids, which has counted the cells.

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -21,7 +22,7 @@ func (cfg Config) referenceBugs(ctx context.Context, c *scenario.Case) bugs.Dete
 		return bugs.Detect(cfg.Oracle.Identity())
 	}
 	ask := cfg.confirmedBugs
-	if cfg.OnlyNew {
+	if cfg.referenceKind() == refkind.OtherBuild {
 		ask = cfg.crashingBugs
 	}
 	cfg.Unrecorded.once.Do(func() { cfg.Unrecorded.shown = ask(ctx) })
@@ -31,7 +32,7 @@ func (cfg Config) referenceBugs(ctx context.Context, c *scenario.Case) bugs.Dete
 // bugsWithoutReference returns the bugs that were held back when the expected answers were made: by a run of two builds, which the target
 // now repeats alone, or else by the recording.
 func (cfg Config) bugsWithoutReference(c *scenario.Case) bugs.Detectors {
-	if cfg.OnlyNew && cfg.Unrecorded != nil {
+	if cfg.referenceKind() == refkind.OtherBuild && cfg.Unrecorded != nil {
 		return cfg.Unrecorded.shown
 	}
 	return bugs.Detect(oracle.ParseShort(c.Header.Recorded))
@@ -52,7 +53,7 @@ func (cfg Config) confirmedBugs(ctx context.Context) bugs.Detectors {
 // crashingBugs returns the bugs whose trial crashes the reference, whatever its version. Two builds can compare a wrong answer, so
 // nothing else is held back between them.
 func (cfg Config) crashingBugs(ctx context.Context) bugs.Detectors {
-	alone := Config{Oracle: cfg.Oracle, Mode: Strict, OnlyNew: true, Probed: cfg.Probed, SkipEnd: true, starts: cfg.starts}
+	alone := Config{Oracle: cfg.Oracle, Mode: Strict, Probed: cfg.Probed, SkipEnd: true, starts: cfg.starts}.against(refkind.OtherBuild)
 	return bugs.Crashing(func(trial *scenario.Case) bool {
 		return slices.ContainsFunc(Run(ctx, trial, alone).Steps, func(st verdict.Step) bool {
 			return st.Faulty() && st.Oracle.Fault.Kind == verdict.FaultCrash

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -45,10 +46,10 @@ type Format struct {
 	Register register.Register
 	// Avoid learns which triggers the search should avoid. It may be nil.
 	Avoid *avoid.List
-	// HasReference is set if inputs can run on a reference.
-	HasReference bool
-	// Paired is set if an input does not fix its timing, so that both sides must always run together, under the same load.
-	Paired bool
+	// Reference is the kind of reference that inputs can run on.
+	Reference refkind.Kind
+	// LooseTiming is set if an input does not fix its timing. A reference must then run together with the target, under the same load.
+	LooseTiming bool
 	// Simulated is set if runs are deterministic, so that a single run proves a failure.
 	Simulated bool
 	// Given is set if the user has supplied the only input, which is then not reduced.

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file begins the triage of a case. Only a run says which causes it has. Each is named (case_name.go) and becomes the failure of an input
@@ -70,7 +71,7 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	if err != nil {
 		return nil, err
 	}
-	needsNoRun := c.settled() || c.onBoth() && !t.opts.OnlyNew
+	needsNoRun := c.settled() || c.onBoth() && t.reference != refkind.OtherBuild
 	if needsNoRun && c.Result == nil { // unless two builds are compared, one hit on the reference excuses the target
 		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original})
 	}
@@ -127,13 +128,13 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 	}
 	ofOracle, policy := c.Kind.OfOracle(), judge.Retrying(t.opts.Times)
 	switch {
-	case t.opts.OnlyNew && ofOracle: // one run may name it, and only the target's answer counts
+	case t.reference == refkind.OtherBuild && ofOracle: // one run may name it, and only the target's answer counts
 		policy = judge.Retrying(1)
-	case t.opts.OnlyNew && c.Kind == Divergence:
-		policy = judge.PolicyFor(true, 1)
+	case t.reference == refkind.OtherBuild && c.Kind == Divergence:
+		policy = judge.ComparingRates(1)
 	}
 	for _, alone := range []bool{true, false} {
-		onlyOracleMatters := ofOracle && (c.Undefined || t.opts.OnlyNew)
+		onlyOracleMatters := ofOracle && (c.Undefined || t.reference == refkind.OtherBuild)
 		skipsMode := alone && !ofOracle || !alone && onlyOracleMatters
 		if skipsMode {
 			continue
@@ -204,7 +205,7 @@ func (j caseRules) isSettled(ctx context.Context, f *finding) bool {
 		f.ruled = f.cause.asSeenOnBoth()
 	}
 	accepted := f.cause.Trigger == "" && reasonToAccept(j.opts.Baseline, f.cause.parts) != "" // reduction could change only the trigger
-	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && j.opts.OnlyNew
+	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && j.reference == refkind.OtherBuild
 	return accepted || excused || j.onlyLists(f.cause.Kind) || j.isOpenBug(f)
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -67,7 +68,11 @@ func (t *Triage) confirmCase(ctx context.Context, f finding, end, seen bool) fin
 		o.Seen.Hit = true
 	}
 	out := f
-	trial := t.try(ctx, &out, in, o, judge.PolicyFor(t.opts.OnlyNew && comparesRates, t.opts.Times))
+	policy := judge.InRounds(t.opts.Times)
+	if comparesRates {
+		policy = judge.PolicyFor(t.reference, t.opts.Times)
+	}
+	trial := t.try(ctx, &out, in, o, policy)
 	if hit := c.lastHit.Load(); hit != nil {
 		out.result, out.cause = hit.result, hit.cause
 	}
@@ -106,7 +111,7 @@ func (s *caseSampler) sample(ctx context.Context, r subject.Request) (target, re
 	if r.Target && shownIn(reference).Failure == s.finding.cause.signature {
 		s.failsTogether.Store(true)
 	}
-	if r.Target && s.triage.opts.OnlyNew && s.needsSoloRun(target, reference) {
+	if r.Target && s.triage.reference == refkind.OtherBuild && s.needsSoloRun(target, reference) {
 		reference = s.triage.onReference(ctx, s.finding, int(s.soloRuns.Add(1))-1)
 	}
 	return target, reference
@@ -246,7 +251,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	}
 	seen := sampleOf(failureAmong(f.runCauses, false).asRun(f.original, alone), f.cause.asRun(f.original, alone))
 	in := reruns{input: runFunc(onTarget), controls: true, ofReference: true}.forJudge()
-	trial := t.try(ctx, f, in, judge.Observation{Class: judge.Fatal, OfReference: true, Reduced: t.opts.OnlyNew, Seen: seen}, judge.Retrying(0))
+	trial := t.try(ctx, f, in, judge.Observation{Class: judge.Fatal, OfReference: true, Reduced: t.reference == refkind.OtherBuild, Seen: seen}, judge.Retrying(0))
 	switch f.ruled = trial.Outcome(); {
 	case trial.Shared > 0 && trial.Controls == 0: // the target's cause in that run is filed too
 		f.survival = f.runCauses[len(f.runCauses)-1].Key()
@@ -282,7 +287,7 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 		return t.askTarget(ctx, f)
 	case t.asksReference(f):
 		*f = t.confirmCase(ctx, *f, true, true)
-	case !t.opts.OnlyNew && t.hasOccurred(f): // so far it has only had the reruns that a difference gets
+	case t.reference != refkind.OtherBuild && t.hasOccurred(f): // so far it has only had the reruns that a difference gets
 		*f = t.confirmCase(ctx, *f, true, false)
 	}
 	return nil

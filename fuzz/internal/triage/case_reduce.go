@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // reduce confirms and reduces a finding that is not to be filed.
@@ -106,7 +107,7 @@ func (t *Triage) compareByInput(ctx context.Context, f *finding, minimal bool) {
 	ours, theirs := f.cause.signature, f.onReference
 	notTargetsOwn := ours == "" || f.cause.Kind.OfOracle() || f.ruled.IsInherited()
 	switch {
-	case !t.opts.OnlyNew || notTargetsOwn || ours == theirs:
+	case t.reference != refkind.OtherBuild || notTargetsOwn || ours == theirs:
 	case !theirs.MayCause(ours) && !(theirs.Crashed() && ours.Crashed()):
 	case minimal:
 		f.minimal, f.runCauses, f.candidate.Asked = true, nil, nil

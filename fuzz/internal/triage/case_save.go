@@ -18,12 +18,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // save adds a finding that was tried to the group of its cause, which it creates if necessary.
 func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
-	if t.opts.OnlyNew && f.ruled.IsInherited() && f.cause.signature.Crashed() { // it is saved once, whatever has led to it
+	if t.reference == refkind.OtherBuild && f.ruled.IsInherited() && f.cause.signature.Crashed() { // it is saved once, whatever has led to it
 		f.cause.Trigger = ""
 	}
 	full, bug := t.describe(f), t.bugOf(f)
@@ -55,7 +56,7 @@ func (t *Triage) describe(f *finding) Group {
 		t.withoutReplay(&g, f.tally.OutOfTime || f.ambiguous)
 	}
 	repeatedByEngine := f.candidate.Late || f.candidate.Small || f.candidate.Stable && !f.candidate.seenOnce
-	if t.opts.OnlyNew && f.cause.fault == nil && !repeatedByEngine {
+	if t.reference == refkind.OtherBuild && f.cause.fault == nil && !repeatedByEngine {
 		g.Doubt(f.tally)
 	}
 	switch asked := f.candidate.Asked; {
@@ -98,7 +99,7 @@ func (t *Triage) describe(f *finding) Group {
 // provenByEngine reports whether the engine's trial of two builds has confirmed a failure that the few runs of its case have missed.
 func (t *Triage) provenByEngine(f *finding) bool {
 	asked := f.candidate.Asked
-	if asked == nil || !t.opts.OnlyNew || t.asksReference(f) {
+	if asked == nil || t.reference != refkind.OtherBuild || t.asksReference(f) {
 		return false
 	}
 	return f.cause.Kind == f.candidate.Kind && asked.Ruling == judge.Confirmed && f.tally.Hits == 0
@@ -107,7 +108,7 @@ func (t *Triage) provenByEngine(f *finding) bool {
 // withoutReplay marks a failure of one of two builds as unconfirmed, because it did not reproduce or its trial was cut
 // short. Nothing then says that the reference lacks it: a corrupt heap has another signature each time.
 func (t *Triage) withoutReplay(g *Group, outOfTime bool) {
-	if t.opts.OnlyNew && !g.Ruling.IsInherited() {
+	if t.reference == refkind.OtherBuild && !g.Ruling.IsInherited() {
 		g.Confirmed, g.OutOfTime = 0, outOfTime
 	}
 }
@@ -205,7 +206,7 @@ func (t *Triage) filesOf(g *Group, f *finding) ([]evidence.File, error) {
 // replay returns the command that replays a group's case.
 func (t *Triage) replay(g *Group, f *finding) string {
 	r := t.replayOf(g.Path, f.candidate.runSeed())
-	if f.reduced.Header.TargetOnly && t.opts.Command == "" && !t.opts.OnlyNew { // the replay needs no Redis
+	if f.reduced.Header.TargetOnly && t.opts.Command == "" && t.reference != refkind.OtherBuild { // the replay needs no Redis
 		r.Oracle = string(oracle.SpecRecorded)
 	}
 	return evidence.ReplayCommand(r)

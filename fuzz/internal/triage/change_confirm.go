@@ -157,7 +157,7 @@ func (j *changeJob) tryRace(ctx context.Context, in answers.Input, d answers.Dif
 			}
 			return judge.Sample{Hit: left[0].Hits() > 0}
 		},
-	}, judge.Observation{Place: d.About, Class: judge.Difference, Seen: judge.Sample{Hit: true}}, judge.PolicyFor(true, j.opts.Times))
+	}, judge.Observation{Place: d.About, Class: judge.Difference, Seen: judge.Sample{Hit: true}}, judge.ComparingRates(j.opts.Times))
 	if trial.Ruling != judge.Confirmed || referenceVaries.Load() {
 		j.changes.vainTrials++
 		return nil

@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // seen tracks the hits of a folded note, or of a cause before reduction.
@@ -79,12 +80,12 @@ func (t *Triage) Count(c Candidate) bool {
 func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	doubled := bits.OnesCount(uint(n)) == 1
 	reducible := c.Subject == nil && c.Failure == nil && t.reducing.Err() == nil
-	fixedInTarget := g.Ruling.IsFixed() && t.opts.OnlyNew
+	fixedInTarget := g.Ruling.IsFixed() && t.reference == refkind.OtherBuild
 	switch ruling := g.ruling(); {
 	case c.settled():
 		return false
 	case c.onBoth(): // a higher rate would also show in hits of the target alone
-		return doubled && t.opts.OnlyNew
+		return doubled && t.reference == refkind.OtherBuild
 	case g.Ruling == outcome.Duplicate, g.BugID != "" && reducible: // a symptom does not say which bug it is
 		return !c.Again || doubled
 	case ruling == judge.Noise || ruling == judge.Inherited || fixedInTarget:

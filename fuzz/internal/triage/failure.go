@@ -180,12 +180,12 @@ func (j *job) groupOf(p *proof) Group {
 	}
 	g := Ruled(tally, class)
 	g.Rule(p.outcome())
-	if j.format.Paired {
+	if j.sidesRace() {
 		g.Doubt(tally)
 	}
 	g.Steps, g.Reduction = f.Input.Steps(), p.reduction
 	g.OutOfTime = g.OutOfTime && tally.Ruling != judge.Inherited
-	g.ReferenceFailed = g.ReferenceFailed || !j.format.Paired && j.format.Register.Reference.On(f.Input.Name()) != nil
+	g.ReferenceFailed = g.ReferenceFailed || !j.sidesRace() && j.format.Register.Reference.On(f.Input.Name()) != nil
 	if !f.Cause.Kind.OfOracle() || f.Control {
 		g.Signature = f.Signature
 	}
@@ -224,7 +224,7 @@ func (j *job) asBug(p *proof) *tracker.Bug {
 	if p.excused() || p.listed != nil {
 		b.Status = tracker.Open
 	}
-	if isOld := p.trial.Ruling == judge.Inherited; j.format.HasReference && (isOld || p.referenceRan) {
+	if isOld := p.trial.Ruling == judge.Inherited; j.format.Reference.IsLive() && (isOld || p.referenceRan) {
 		b.Inherited = tracker.AnswerOf(isOld)
 	}
 	if j.format.Simulated {

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // proof is a failure with its trial.
@@ -96,7 +97,7 @@ const reopeningRuns = 6
 // deservesTrial reports whether an alternative input gets a trial after that of p. Between two builds that takes dozens of runs of each, so a
 // failure that the reference has had too is reopened only if the alternative shows it.
 func (j *job) deservesTrial(ctx context.Context, p *proof, other *subject.Failure) bool {
-	if !j.opts.OnlyNew || !p.excused() || !j.format.Register.Reference.Has(other.Signature) {
+	if j.reference != refkind.OtherBuild || !p.excused() || !j.format.Register.Reference.Has(other.Signature) {
 		return true
 	}
 	s := &sampler{job: j, seen: other}
@@ -109,11 +110,11 @@ func (j *job) deservesTrial(ctx context.Context, p *proof, other *subject.Failur
 
 // needsReruns reports whether reruns could change the outcome of a failure.
 func (j *job) needsReruns(f *subject.Failure) bool {
-	switch twoBuilds := j.opts.OnlyNew; {
-	case j.format.Simulated, j.isOnlyListed(f), f.OtherSide.Find(f.Signature) != nil && !twoBuilds:
+	switch {
+	case j.format.Simulated, j.isOnlyListed(f), f.OtherSide.Find(f.Signature) != nil && j.reference != refkind.OtherBuild:
 		return false
 	case f.Cause.Kind.OfOracle():
-		return !twoBuilds && f.Row == ""
+		return j.reference != refkind.OtherBuild && f.Row == ""
 	case f.Cause.Kind == cause.Invariant && j.opts.Baseline != nil && !isSeparable(f):
 		return j.opts.Baseline.Listed(verdict.Cause{Key: cause.Stable(f.Cause.Key())}) == ""
 	}
@@ -128,9 +129,9 @@ func (j *job) confirm(ctx context.Context, f *subject.Failure, reduced bool) pro
 	switch {
 	case p.asSeen:
 		p.trial = judge.AsSeen(o)
-	case f.Input.Virtual() && j.format.Paired && o.Class == judge.Difference: // under one seed, either side may be unlucky in every run
+	case f.Input.Virtual() && j.sidesRace() && o.Class == judge.Difference: // under one seed, either side may be unlucky in every run
 		p.trial = s.try(ctx, o, true)
-	case f.Input.Virtual() && j.format.HasReference:
+	case f.Input.Virtual() && j.format.Reference.IsLive():
 		p.trial, p.trials = s.tryExact(ctx, o)
 	default:
 		p.trial = s.try(ctx, o, false)
@@ -142,19 +143,19 @@ func (j *job) confirm(ctx context.Context, f *subject.Failure, reduced bool) pro
 }
 
 func (j *job) observationOf(f *subject.Failure, reduced bool) judge.Observation {
-	o := judge.Observation{Place: f.Cause.Core, Class: classOf(f), Duty: j.dutyOf(f), Racy: j.format.Paired}
+	o := judge.Observation{Place: f.Cause.Core, Class: classOf(f), Duty: j.dutyOf(f), Racy: j.sidesRace()}
 	o.Seen = judge.Sample{Hit: true, Target: judge.Shown{Failure: f.Signature, Step: f.Step}}
-	if j.format.HasReference {
+	if j.format.Reference.IsLive() {
 		other := counterpart(f, subject.Run{}, f.OtherSide)
 		o.Seen.Reference = shownIn(other)
 		o.Seen.Reference.Unfinished = !other.Reached
 	}
-	if j.format.Paired {
-		o.Reduced = j.opts.OnlyNew // the step of a failure is known
+	if j.sidesRace() {
+		o.Reduced = j.reference == refkind.OtherBuild // the step of a failure is known
 		o.Listed = o.Class == judge.Fatal && f.Row != "" && !f.Cause.Kind.OfOracle() && j.trustsTable()
 	} else {
 		o.Reduced, o.Fuzzed = reduced, reduced && f.Kind.IsFatal()
-		o.ByStack = j.opts.OnlyNew && j.bugs.IsStored()
+		o.ByStack = j.reference == refkind.OtherBuild && j.bugs.IsStored()
 	}
 	if f.Shared != "" {
 		o.Seen.Reference, o.Reduced = judge.Shown{Failure: f.Shared, Step: f.Step}, true
@@ -176,7 +177,7 @@ func (j *job) dutyOf(f *subject.Failure) judge.Duty {
 	switch {
 	case f.Kind == subject.VirtualOnly:
 		return judge.TakeTurns
-	case f.Mixed, j.opts.OnlyNew && !j.format.Paired:
+	case f.Mixed, j.reference == refkind.OtherBuild && !j.sidesRace():
 		return judge.Conform
 	case f.Kind.IsFatal() || f.Kind == subject.DataLoss:
 		return judge.Survive
@@ -211,13 +212,13 @@ func (s *sampler) forJudge(r reruns) judge.Input {
 
 // try compares rates. With reseed, each rerun has another seed.
 func (s *sampler) try(ctx context.Context, o judge.Observation, reseed bool) judge.Trial {
-	policy := judge.PolicyFor(s.opts.OnlyNew, s.opts.Times)
-	policy.Sights = policy.TwoBuilds && !s.format.Paired
+	policy := judge.PolicyFor(s.reference, s.opts.Times)
+	policy.Sights = policy.Sequential && !s.sidesRace()
 	if s.isProvedByOneHit() {
 		policy.Round = 1
 	}
-	both := policy.TwoBuilds || s.format.Paired
-	in := s.forJudge(reruns{together: both, controls: !both && s.format.HasReference, reseeds: reseed})
+	both := policy.Sequential || s.sidesRace()
+	in := s.forJudge(reruns{together: both, controls: !both && s.format.Reference.IsLive(), reseeds: reseed})
 	if isProbablyOld(s.seen) { // a server with many bugs always has such a trial, so the search cannot wait for them
 		return judge.Try(ctx, in, o, policy)
 	}
@@ -227,19 +228,19 @@ func (s *sampler) try(ctx context.Context, o judge.Observation, reseed bool) jud
 // isProvedByOneHit reports whether further reruns of a long input would only repeat the first. Its reduction gets a trial of its own.
 func (s *sampler) isProvedByOneHit() bool {
 	in := s.seen.Input
-	return in.Virtual() && in.Steps() > subject.FewSteps && !s.format.HasReference && !s.format.Given && classOf(s.seen) != judge.Difference
+	return in.Virtual() && in.Steps() > subject.FewSteps && !s.format.Reference.IsLive() && !s.format.Given && classOf(s.seen) != judge.Difference
 }
 
 // tryExact is for an input that repeats exactly, and so needs no rates. Under the same seed, the other build may miss a race that both have, so the
 // reference gets other seeds too. Only if that leaves a doubt are the rates of two builds compared.
 func (s *sampler) tryExact(ctx context.Context, o judge.Observation) (_ judge.Trial, earlier outcome.Trials) {
 	in := s.forJudge(reruns{controls: true})
-	policy := judge.PolicyFor(false, s.opts.Times)
+	policy := judge.InRounds(s.opts.Times)
 	policy.Thorough = true
 	t := judge.Try(ctx, in, o, policy)
 	survives := t.OfOtherSide() == "" && !slices.ContainsFunc(t.Table.Controls, func(c judge.Sample) bool { return c.Reference.Unfinished })
 	isNew := t.Hits > 0 && t.Hits == t.Runs && survives && !t.OutOfTime
-	if isOld := t.Shared > 0 && t.Controls == 1; isNew || isOld || !s.opts.OnlyNew {
+	if isOld := t.Shared > 0 && t.Controls == 1; isNew || isOld || s.reference != refkind.OtherBuild {
 		return t, nil
 	}
 	if t.Shared > 0 {

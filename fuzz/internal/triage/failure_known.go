@@ -66,7 +66,7 @@ func (j *job) screen(ctx context.Context, f *subject.Failure) *subject.Failure {
 		}
 		j.screened = append(j.screened, b)
 		known, features, ok := j.resembles(ctx, b, f)
-		hasStack, inherited := b.Signature.HasStack() || f.Signature.HasStack(), b.Inherited == tracker.Yes && j.format.HasReference
+		hasStack, inherited := b.Signature.HasStack() || f.Signature.HasStack(), b.Inherited == tracker.Yes && j.format.Reference.IsLive()
 		if !ok || hasStack && !b.HasStackOf(f.Signature) {
 			continue
 		}

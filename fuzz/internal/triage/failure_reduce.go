@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // isWorthReducing is true for a failure that may count. One that cannot is reduced only for a stored collection, or if it is
@@ -22,7 +23,7 @@ func (j *job) isWorthReducing(p *proof) bool {
 	case !p.reproduced():
 		return false
 	case !isSeparable(p.failure): // its runs take seconds, and a smaller one would get the same ruling
-		return p.trial.Ruling == judge.Confirmed && (o == "" || o.IsFixed() && !j.opts.OnlyNew) && !j.isOpen(p)
+		return p.trial.Ruling == judge.Confirmed && (o == "" || o.IsFixed() && j.reference != refkind.OtherBuild) && !j.isOpen(p)
 	case p.excused():
 		return j.hasDoubled() && j.format.Avoid != nil || j.bugs.IsStored()
 	default:
@@ -50,7 +51,7 @@ func (j traceRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 		defer j.failures.reductions.Add(-1)
 	}
 	limit := j.search
-	if j.opts.OnlyNew && !p.excused() && !j.likely {
+	if j.reference == refkind.OtherBuild && !p.excused() && !j.likely {
 		defer PauseSearch(ctx)()
 		limit = ctx
 	}

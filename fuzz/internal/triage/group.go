@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // Group is one bug with all its hits.
@@ -198,4 +199,4 @@ func (g *Group) Severity() cause.Severity {
 }
 
 // Public reports whether a run with a reference may publish the group's failure.
-func (g *Group) Public() bool { return judge.Public(g.Outcome(), true, g.ReferenceFailed) }
+func (g *Group) Public() bool { return judge.Public(g.Outcome(), refkind.Trusted, g.ReferenceFailed) }

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // Pair judges sheets (generated cases with many inputs) for two builds as `run --new` does: it learns their noise, and repeats them without a step
@@ -103,7 +104,7 @@ func (p *Pair) Needs() time.Duration {
 }
 
 func fails(o outcome.Outcome) bool {
-	return o != "" && outcome.Policy{OnlyNew: true}.Exit(o) != outcome.ExitOK
+	return o != "" && refkind.OtherBuild.ExitPolicy().Exit(o) != outcome.ExitOK
 }
 
 func (p *Pair) seeded(seed uint64) runner.Config {

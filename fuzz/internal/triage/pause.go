@@ -76,7 +76,7 @@ func (s *Source) Paused() (total, longest time.Duration) {
 
 // tryUrgently is [judge.Try], with the search paused if two builds are compared on a failure of the target.
 func tryUrgently(ctx context.Context, in judge.Input, o judge.Observation, p judge.Policy) judge.Trial {
-	if p.TwoBuilds && in.Pools(o) {
+	if p.Sequential && in.Pools(o) {
 		defer PauseSearch(ctx)()
 	}
 	return judge.Try(ctx, in, o, p)

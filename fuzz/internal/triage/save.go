@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file is the one way in which a finding becomes a group with a folder, whatever its input: identify, apply the baseline, track and publish.
@@ -30,7 +31,7 @@ func (g *Group) identify(c cause.Cause, origin Candidate, res *verdict.Result) c
 
 // applyBaseline says why a group is accepted, if it is. A baseline that is being updated first gets the parts of its cause.
 func (t *Triage) applyBaseline(g *Group, parts []verdict.Cause) {
-	if g.Learnable() && !(t.opts.OnlyNew && g.Ruling.IsInherited()) {
+	if g.Learnable() && !(t.reference == refkind.OtherBuild && g.Ruling.IsInherited()) {
 		for _, p := range parts {
 			t.opts.Baseline.AddFinding(p)
 		}
@@ -165,7 +166,7 @@ func (t *Triage) replayOf(path string, seed uint64) evidence.Replay {
 		Target: t.opts.TargetFlag,
 		Flags:  evidence.Flags(nil, t.opts.AllowNet) + strings.TrimPrefix(evidence.CommandLine(t.opts.Flags...), evidence.CommandLine()),
 	}
-	if t.opts.OnlyNew && !slices.Contains(t.opts.Flags, "--new") {
+	if t.reference == refkind.OtherBuild && !slices.Contains(t.opts.Flags, "--new") {
 		r.Flags += " --new"
 	}
 	return r

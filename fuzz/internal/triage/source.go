@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // Source connects the search of one fuzzer with the [Queue]. It submits the candidates, and holds episodes back while they pile up, so
@@ -142,7 +143,7 @@ func (s *Source) hasBacklog() bool {
 // longestLine is how many tasks may wait for their key while the search goes on. They run one at a time, so to wait for them leaves the machine idle.
 // None may if a deadline could leave them unconfirmed, unless they can then wait for the next night.
 func (s *Source) longestLine() int {
-	waitsForNextNight := s.triage.bugs.IsStored() && !s.triage.opts.OnlyNew
+	waitsForNextNight := s.triage.bugs.IsStored() && s.triage.reference != refkind.OtherBuild
 	if s.limits.ReduceUntil.IsZero() || waitsForNextNight {
 		return s.limits.Workers
 	}

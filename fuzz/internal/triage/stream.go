@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -46,8 +47,8 @@ type Stream struct {
 	Input subject.Repeatable
 	// Place names the failure, or the answer that differs.
 	Place string
-	// TwoBuilds is [Options].OnlyNew.
-	TwoBuilds bool
+	// Reference is the kind of reference that the stream can run on.
+	Reference refkind.Kind
 }
 
 // try runs a trial as a task of the queue. Trials with the same key, unless it is empty, run one at a time.
@@ -65,8 +66,6 @@ type StreamFailure struct {
 	Compared, OnBoth bool
 	// Repeated is set if the stream has the trigger of an earlier failure with the signature.
 	Repeated bool
-	// HasReference is set if the stream can run on the reference.
-	HasReference bool
 	// Shrink returns a smaller stream with the signature of its failure. The stream is nil if nothing was reduced.
 	Shrink func() (subject.Repeatable, failure.Signature)
 	// Announce shows the failure to the user.
@@ -76,7 +75,7 @@ type StreamFailure struct {
 // ExamineFailure confirms a failure, and has it shrunk unless it is inherited. reduced says whether the shrunk stream replaces the original.
 // The answer is nil if the reference has yet to be asked, which then happens with the candidate's case.
 func (s Stream) ExamineFailure(ctx context.Context, r register.Register, f StreamFailure) (answer *Answer, reduced bool) {
-	if f.needsTrial() {
+	if s.Reference.IsLive() && f.needsTrial() {
 		answer = s.tryFailure(ctx, r, f)
 	}
 	if answer.IsInherited() {
@@ -98,14 +97,14 @@ func (s Stream) ExamineFailure(ctx context.Context, r register.Register, f Strea
 
 func (f StreamFailure) needsTrial() bool {
 	showsWithoutQueries := !f.Compared || f.Kind == TargetCrash
-	return f.HasReference && (f.OnBoth || showsWithoutQueries && !f.Repeated)
+	return f.OnBoth || showsWithoutQueries && !f.Repeated
 }
 
 // tryFailure sends the stream to both sides. It returns nil if the trial is inconclusive.
 func (s Stream) tryFailure(ctx context.Context, r register.Register, f StreamFailure) *Answer {
-	in := reruns{input: s.Input, together: s.TwoBuilds, controls: true}.forJudge()
+	in := reruns{input: s.Input, together: s.Reference == refkind.OtherBuild, controls: true}.forJudge()
 	in.Register = r
-	policy := judge.PolicyFor(s.TwoBuilds, DefaultTimes)
+	policy := judge.PolicyFor(s.Reference, DefaultTimes)
 	if f.Kind == TargetHang { // each rerun would take seconds
 		policy = judge.Retrying(0)
 	}
@@ -114,7 +113,7 @@ func (s Stream) tryFailure(ctx context.Context, r register.Register, f StreamFai
 		seen.Reference = seen.Target
 	}
 	var key string
-	if policy.TwoBuilds { // a race takes dozens of reruns, each of which waits for a cron tick
+	if policy.Sequential { // a race takes dozens of reruns, each of which waits for a cron tick
 		in.Parallel = DefaultTimes
 		key = "stream " + f.Signature.Place() // trials that share their servers would all end late
 	}
@@ -141,7 +140,7 @@ func (s Stream) ExamineDifference(ctx context.Context, target, reference []strin
 	in.Parallel = parallel
 	seen := sampleOf(subject.Run{Answer: target, Hit: true}, subject.Run{Answer: reference})
 	o := judge.Observation{Class: judge.Difference, Seen: seen, Exact: true}
-	trial := s.try(ctx, "", in, o, judge.PolicyFor(s.TwoBuilds, DefaultTimes))
+	trial := s.try(ctx, "", in, o, judge.PolicyFor(s.Reference, DefaultTimes))
 	if trial.Ruling == judge.Noise {
 		return &Answer{Varies: true, Trials: trial.Saved()}, false
 	}
@@ -194,7 +193,7 @@ func (s Stream) referenceStalls(ctx context.Context, quick bool) bool {
 	const quickReplays, slowReplays = 32, 8
 	policy := judge.Retrying(slowReplays)
 	if quick {
-		policy = judge.PolicyFor(true, 1)
+		policy = judge.ComparingRates(1)
 		policy.Limit = quickReplays
 	}
 	ctx, stop := context.WithCancel(ctx)

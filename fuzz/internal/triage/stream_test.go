@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // stalling is a stream that the target never answers, and the reference only if answers is set.
@@ -98,7 +99,7 @@ func TestDifferenceVanishesOnlyIfCompleteRerunsAgree(t *testing.T) {
 			}
 			return right, right
 		}}
-		answer, vanished := triage.Stream{Input: input, TwoBuilds: !tc.oneBuild}.ExamineDifference(ctx, wrong, right, 1)
+		answer, vanished := triage.Stream{Input: input, Reference: refkind.OfLive(!tc.oneBuild)}.ExamineDifference(ctx, wrong, right, 1)
 		stop()
 		if answer != nil || vanished != tc.vanished {
 			t.Errorf("%s: after %d reruns, the answer is %+v, and vanished is %t", name, input.runs.Load(), answer, vanished)

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -39,7 +40,7 @@ func enterKnown(r register.Register, b *tracker.Bug, failures []*tracker.Bug) {
 // excuse an input on which only the target fails.
 func (t *Triage) mayHaveShipped(b *tracker.Bug, attempt int) bool {
 	ofTargetAlone := tracker.IsFiled(b) && b.Inherited != tracker.Yes && b.Signature != ""
-	return t.opts.OnlyNew && ofTargetAlone && attempt == 0
+	return t.reference == refkind.OtherBuild && ofTargetAlone && attempt == 0
 }
 
 // asFiled returns a trial as the campaign takes it, with or without a stored collection.
@@ -57,7 +58,7 @@ func (t *Triage) onlyLists(k Kind) bool { return t.opts.FailuresOnly && k == Div
 
 // counts reports whether a group is a confirmed fault of the target that fails the campaign.
 func (t *Triage) counts(g *Group) bool {
-	return outcome.Policy{OnlyNew: t.opts.OnlyNew}.Exit(g.Outcome()) == outcome.ExitDifferent && !g.Kind.OfOracle()
+	return t.reference.ExitPolicy().Exit(g.Outcome()) == outcome.ExitDifferent && !g.Kind.OfOracle()
 }
 
 // track gives a group its page, and files its bug in a stored collection unless it is filed. A hit of an open bug is a duplicate. It

@@ -30,6 +30,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -159,6 +160,8 @@ type Triage struct {
 	stop         context.CancelFunc
 
 	opts Options
+	// reference is the kind of the campaign's reference. An engine may run its inputs without that; see [job.inputReference].
+	reference refkind.Kind
 
 	announcing sync.Mutex // orders the calls of OnGroup
 	byText     sync.Map   // *seen by the text of a note or a cause
@@ -180,7 +183,7 @@ func New(opts Options) *Triage {
 	opts.Times = cmp.Or(opts.Times, DefaultTimes)
 	t := &Triage{
 		opts: opts, budget: opts.ReduceBudget, register: register.Of(opts.Oracle, opts.Target), bugs: cmp.Or(opts.Bugs, new(tracker.Collection)),
-		byKey: map[string]*Group{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
+		reference: refkind.OfFuzzer(opts.Oracle, opts.OnlyNew), byKey: map[string]*Group{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
 	}
 	t.running, t.stop = context.WithCancel(context.Background())
 	t.reducing, t.stopReducing = context.WithCancel(t.running)

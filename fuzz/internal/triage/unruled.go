@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -35,7 +36,7 @@ const noEpisode = -1
 // Close submits to the judge the target's failures that no finding covers: those in probes, between episodes and at a server's exit, and those that
 // came up while something else was confirmed or reduced. It also files the faults of the code that slotdiff shares with the bundled node. No call of Add may be running.
 func (t *Triage) Close() error {
-	builds := judge.Builds{Target: t.opts.Target, Two: t.opts.OnlyNew}
+	builds := judge.Builds{Target: t.opts.Target, Kind: t.reference}
 	if CanAsk(t.opts.Oracle, t.opts.Target) {
 		builds.Reference = t.opts.Oracle
 	}
@@ -54,7 +55,7 @@ func (t *Triage) Close() error {
 // does start. A row is also covered by a finding that fails the campaign and looks the same.
 func (t *Triage) needsTrial(row register.Row) bool {
 	if row.Signature.Refuses() {
-		return t.opts.OnlyNew && !t.register.Reference.Has(row.Signature)
+		return t.reference == refkind.OtherBuild && !t.register.Reference.Has(row.Signature)
 	}
 	ca := causeOf(row)
 	return !slices.ContainsFunc(t.Groups(), func(g *Group) bool {

@@ -34,7 +34,7 @@ func (c *Case) policy(least int) Policy {
 	if c.Pair == nil || c.Retries == 0 {
 		return Retrying(c.Retries)
 	}
-	p := PolicyFor(true, max(least, len(c.reruns.results)-1)) // the earlier runs are reused
+	p := ComparingRates(max(least, len(c.reruns.results)-1)) // the earlier runs are reused
 	if c.failed {
 		p.Limit = laterReruns
 	}
@@ -66,7 +66,7 @@ func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 			r = rerun(ctx)
 		}
 		s := read(r)
-		if q.policy.TwoBuilds && o.step.Oracle == nil && in.Control != nil { // the case is for the target alone
+		if q.policy.Sequential && o.step.Oracle == nil && in.Control != nil { // the case is for the target alone
 			s.Reference = in.Control(ctx, 0, false).Reference
 		}
 		return s

@@ -16,7 +16,7 @@ func (c *Case) Facts(ctx context.Context, res *verdict.Result, step *verdict.Ste
 	o := observation{run: &verdict.Result{Steps: []verdict.Step{*step}}, step: step}
 	for i, d := range all {
 		q := question{Observation: Observation{Place: "final state: " + d.Want.Key(), Class: Difference}, control: verdict.Oracle}
-		if q.policy, q.read = PolicyFor(false, roundSize), factsIn(all[i:i+1]); c.Pair != nil {
+		if q.policy, q.read = InRounds(roundSize), factsIn(all[i:i+1]); c.Pair != nil {
 			q.policy = c.policy(roundSize)
 		}
 		t := c.keep(c.try(ctx, o, q))
@@ -111,7 +111,7 @@ func (c *Case) Fields(ctx context.Context, res *verdict.Result, known *noise.Fie
 		anywhere := d
 		anywhere.Line = 0
 		o := observation{run: res, step: stepAt(res, d.Line)}
-		q := question{Observation: Observation{Place: d.String(), Class: Difference}, policy: PolicyFor(true, 1)}
+		q := question{Observation: Observation{Place: d.String(), Class: Difference}, policy: ComparingRates(1)}
 		q.settled = func() bool { return varies[anywhere] || known.Settled(d) }
 		q.read = func(r *verdict.Result) (s Sample) {
 			s.Reference.Answer, s.Target.Answer = d.In(r)

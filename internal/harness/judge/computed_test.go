@@ -89,7 +89,7 @@ func TestComputedErrorRates(t *testing.T) {
 		policy judge.Policy
 		run    fault
 	}{
-		"answer":         {judge.Difference, judge.PolicyFor(true, 6), wrongAnswer},
+		"answer":         {judge.Difference, judge.ComparingRates(6), wrongAnswer},
 		"crash":          {judge.Fatal, twoBuilds, crash},
 		"crash in swarm": {judge.Fatal, sighting, crash},
 	} {

@@ -69,7 +69,7 @@ func (t *Table) compareCounts() (tally Tally, more Request) {
 
 // Count rules on a counter in which two builds differ at the end of a case, and adds the trial to its result. settled is [Input].Settled.
 func (c *Case) Count(ctx context.Context, builds counts.Builds, s counts.Suspect, settled func() bool) Tally {
-	q := question{policy: PolicyFor(true, 1), settled: settled}
+	q := question{policy: ComparingRates(1), settled: settled}
 	q.Observation = Observation{Place: fmt.Sprintf("counter %s of %s", s.Name, s.Node), Class: Difference, Number: true}
 	q.read = func(r *verdict.Result) Sample {
 		g, differs, read := builds.Again(s.Gap, r)

@@ -34,7 +34,7 @@ func TestErrorRatesOfCounters(t *testing.T) {
 			for !o.Seen.Hit {
 				o.Seen = run(t.Context())
 			}
-			if Try(t.Context(), Input{Rerun: run}, o, PolicyFor(true, 1)).Ruling == Confirmed {
+			if Try(t.Context(), Input{Rerun: run}, o, ComparingRates(1)).Ruling == Confirmed {
 				confirmed++
 			}
 		}

@@ -80,7 +80,7 @@ func Try(ctx context.Context, in Input, o Observation, p Policy) Trial {
 			more.Controls = max(more.Controls, min(in.Parallel, maxControls-tally.Controls))
 		}
 		table.Reruns = append(table.Reruns, Repeat(ctx, more.Reruns, in.Parallel, func(i int) Sample {
-			return in.Rerun(context.WithValue(ctx, targetFirst{}, p.TwoBuilds && (tally.Runs+i)%2 == 0))
+			return in.Rerun(context.WithValue(ctx, targetFirst{}, p.Sequential && (tally.Runs+i)%2 == 0))
 		})...)
 		table.Controls = append(table.Controls, Repeat(ctx, more.Controls, in.Parallel, func(i int) Sample {
 			return in.Control(ctx, tally.Controls+i, tally.Hits < tally.Runs)
@@ -101,5 +101,5 @@ func Repeat[T any](ctx context.Context, n, width int, run func(i int) T) []T {
 
 // isLaterRound reports whether the sequential test of two builds has begun, whose rounds may have any size.
 func isLaterRound(o Observation, p Policy, tally Tally) bool {
-	return !o.Number && p.TwoBuilds && tally.Runs > 0
+	return !o.Number && p.Sequential && tally.Runs > 0
 }

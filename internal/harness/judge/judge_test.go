@@ -79,7 +79,7 @@ func TestRareStateOfAnAuthority(t *testing.T) {
 	}
 }
 
-var authority, twoBuilds = judge.PolicyFor(false, 3), judge.PolicyFor(true, 3)
+var authority, twoBuilds = judge.InRounds(3), judge.ComparingRates(3)
 
 func answers(reference, target []string) judge.Sample {
 	return judge.Sample{Reference: judge.Shown{Answer: reference}, Target: judge.Shown{Answer: target}, Hit: !slices.Equal(reference, target)}

@@ -6,6 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -32,7 +33,7 @@ func (t *Table) bySignature(p Policy, tally Tally, more Request) (Tally, Request
 	}
 	final, ofBoth := more == Request{}, t.isRaceOfBoth(tally) || p.Sights && t.crashesBoth(tally)
 	switch {
-	case p.TwoBuilds && t.worseOverAllInputs(tally):
+	case p.Sequential && t.worseOverAllInputs(tally):
 		tally.Ruling = Confirmed
 		return tally, Request{}
 	case ofBoth && (final || neverReproduced(tally)):
@@ -85,7 +86,7 @@ func (t *Table) crashesBoth(tally Tally) bool {
 func (t Trial) enter(r register.Register, input string) {
 	seen := t.Table.Seen.Target.Failure
 	// If the reference has failed with another signature, only a reduction can tell whether that is the same failure.
-	if renamed := t.Shared == 0 && t.OfOtherSide() != ""; t.Policy.TwoBuilds && !renamed && !t.Table.obstructed() {
+	if renamed := t.Shared == 0 && t.OfOtherSide() != ""; t.Policy.Sequential && !renamed && !t.Table.obstructed() {
 		s := t.Table.failureSymptom()
 		r.Count(input, seen, register.Counts{Runs: s.of, Hits: s.hits, Shared: s.shared})
 	}
@@ -101,7 +102,7 @@ func (t Trial) enter(r register.Register, input string) {
 
 // Enter notes in the register that a failure of the target has its final outcome.
 func Enter(r register.Register, s failure.Signature, o outcome.Outcome) {
-	if o == outcome.Accepted || (outcome.Policy{OnlyNew: true}).Exit(o) != outcome.ExitOK {
+	if o == outcome.Accepted || refkind.OtherBuild.ExitPolicy().Exit(o) != outcome.ExitOK {
 		r.Report(s)
 	} else {
 		r.Excuse(s)
@@ -127,7 +128,7 @@ func EnterCase(r register.Register, res *verdict.Result) {
 
 // decidedByInput reports whether no other input can change a ruling.
 func decidedByInput(p Policy, tally Tally) bool {
-	return tally.Ruling == Inherited || p.TwoBuilds && tally.Ruling == Confirmed
+	return tally.Ruling == Inherited || p.Sequential && tally.Ruling == Confirmed
 }
 
 // neverReproduced reports whether a failure has had enough reruns to reproduce, and has not.

@@ -55,7 +55,7 @@ func promises() []promise {
 func TestErrorRates(t *testing.T) {
 	for name, run := range map[string]fault{"garbage": garbage, "with a noisy field": withNoisyField} {
 		t.Run(name, func(t *testing.T) {
-			class, policy := judge.Difference, judge.PolicyFor(true, 6)
+			class, policy := judge.Difference, judge.ComparingRates(6)
 			longtest.Slow(t)
 			if name == "with a noisy field" {
 				longtest.Skip(t)

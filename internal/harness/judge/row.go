@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -13,14 +14,15 @@ import (
 // Builds are the watched drivers of a run. Reference is nil if there is none that may be asked.
 type Builds struct {
 	Reference, Target oracle.Driver
-	// Two is [Policy].TwoBuilds.
-	Two bool
+	// Kind is the kind of the reference, even if that may not be asked.
+	Kind refkind.Kind
 }
 
 // TryRow rules on a row of the register that no engine has brought to trial, such as a crash in a probe or at a server's exit.
 func TryRow(ctx context.Context, b Builds, row register.Row) Trial {
 	r, want := register.Of(b.Reference, b.Target), row.Signature
-	o := Observation{Place: row.Input.Name, Class: Fatal, Duty: Survive, Reduced: b.Two, Seen: Sample{Target: Shown{Failure: want}}}
+	o := Observation{Place: row.Input.Name, Class: Fatal, Duty: Survive, Seen: Sample{Target: Shown{Failure: want}}}
+	o.Reduced = b.Kind == refkind.OtherBuild
 	if hasSameFailure(r.Reference, row) {
 		o.Seen.Reference.Failure = want
 	} else {
@@ -41,7 +43,7 @@ func TryRow(ctx context.Context, b Builds, row register.Row) Trial {
 		s.Reference.Failure = Counterpart(want, ours, theirs)
 		return s
 	}
-	p := PolicyFor(b.Two, roundSize)
+	p := PolicyFor(b.Kind, roundSize)
 	if row.Input.Name == "" { // only a failure that needs no input can reproduce, and it does so at once
 		p.Limit = laterRound
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // Ruling is the judge's decision.
@@ -27,8 +28,8 @@ func (r Ruling) Outweighs(other Ruling) bool {
 
 // Policy says how much is sampled, and what counts as proof. An authority is a reference that is right by definition.
 type Policy struct {
-	// TwoBuilds selects the sequential test. Otherwise the reference is the authority, and the target is only retried.
-	TwoBuilds bool `json:"two_builds,omitempty"`
+	// Sequential selects the test that compares the rates of two builds. Otherwise the reference is the authority, and the target is only retried.
+	Sequential bool `json:"two_builds,omitempty"`
 	// Round is the number of reruns before the first ruling, and Limit the maximum in total.
 	Round int `json:"round"`
 	Limit int `json:"limit"`
@@ -53,12 +54,20 @@ const (
 // Retrying is the policy that repeats an input until it shows the observation again, at most n times.
 func Retrying(n int) Policy { return Policy{Round: 1, Limit: n} }
 
-// PolicyFor returns the policy for two builds, or else up to three rounds of reruns.
-func PolicyFor(twoBuilds bool, round int) Policy {
-	if twoBuilds {
-		return Policy{TwoBuilds: true, Round: round, Limit: maxReruns}
+// InRounds is the policy that gives an input up to three rounds of reruns against an authority.
+func InRounds(round int) Policy { return Policy{Round: round, Limit: authorityRounds * round} }
+
+// ComparingRates is the policy of the sequential test, which begins with one round of reruns on both sides.
+func ComparingRates(round int) Policy {
+	return Policy{Sequential: true, Round: round, Limit: maxReruns}
+}
+
+// PolicyFor returns the usual policy for a kind of reference.
+func PolicyFor(reference refkind.Kind, round int) Policy {
+	if reference == refkind.OtherBuild {
+		return ComparingRates(round)
 	}
-	return Policy{Round: round, Limit: authorityRounds * round}
+	return InRounds(round)
 }
 
 // Request is the samples that a ruling still needs. It is zero if the ruling is final.
@@ -88,7 +97,7 @@ func Rule(t Table, p Policy) (tally Tally, more Request) {
 		return Tally{Ruling: Inherited}, Request{}
 	case t.Number:
 		tally, more = t.compareCounts()
-	case p.TwoBuilds:
+	case p.Sequential:
 		tally, more = t.compareBuilds(p)
 	default:
 		tally, more = t.askAuthority(p)

@@ -103,7 +103,7 @@ type Trial struct {
 
 // Unasked reports whether the time ran out before the side that is not accused got the input again.
 func (t Trial) Unasked() bool {
-	if t.Policy.TwoBuilds || !t.Table.HasControl {
+	if t.Policy.Sequential || !t.Table.HasControl {
 		return t.OutOfTime && t.Runs == 0
 	}
 	return t.OutOfTime && t.Controls == 0

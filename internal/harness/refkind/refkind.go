@@ -1,9 +1,13 @@
 // Package refkind says what a target is compared with. That decides who may excuse a failure, and how the judge confirms one.
 //
-// Released types keep a boolean named OnlyNew. Convert it with [Of] where it enters unreleased code.
+// Released types keep a boolean named OnlyNew. Convert it where it enters unreleased code: with [Of] for cases, and with
+// [OfFuzzer] for a campaign.
 package refkind
 
-import "github.com/slotdiff/slotdiff/oracle"
+import (
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/oracle"
+)
 
 // Kind is the kind of reference.
 type Kind int
@@ -21,14 +25,30 @@ const (
 
 // Of returns the kind of a driver that is the reference of cases. A nil driver leaves their recorded answers.
 func Of(reference oracle.Driver, onlyNew bool) Kind {
-	switch {
-	case onlyNew:
-		return OtherBuild
-	case reference == nil:
+	if reference == nil && !onlyNew {
 		return Recorded
+	}
+	return OfLive(onlyNew)
+}
+
+// OfFuzzer returns the kind of a driver that is the reference of generated inputs. Those have no recording, so a nil driver leaves none.
+func OfFuzzer(reference oracle.Driver, onlyNew bool) Kind {
+	if reference == nil && !onlyNew {
+		return None
+	}
+	return OfLive(onlyNew)
+}
+
+// OfLive returns the kind of a reference that is known to be a live server.
+func OfLive(onlyNew bool) Kind {
+	if onlyNew {
+		return OtherBuild
 	}
 	return Trusted
 }
+
+// ExitPolicy returns the policy that gives outcomes their exit codes. Against another build, inherited and fixed failures pass.
+func (k Kind) ExitPolicy() outcome.Policy { return outcome.Policy{OnlyNew: k == OtherBuild} }
 
 // IsLive reports whether an input can run on the reference.
 func (k Kind) IsLive() bool { return k == Trusted || k == OtherBuild }

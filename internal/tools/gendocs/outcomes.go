@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 func outcomes(b *bytes.Buffer) error {
@@ -27,7 +28,7 @@ func outcomes(b *bytes.Buffer) error {
 		for _, r := range outcome.All() {
 			if r.Word == w {
 				fmt.Fprintf(b, "| `%s` | %s | %s | %d | %d | %d |\n", r.Outcome, r.Meaning, r.Kind, r.Exit,
-					outcome.Policy{OnlyNew: true}.Exit(r.Outcome), outcome.Policy{FailFlaky: true}.Exit(r.Outcome))
+					refkind.OtherBuild.ExitPolicy().Exit(r.Outcome), outcome.Policy{FailFlaky: true}.Exit(r.Outcome))
 			}
 		}
 	}

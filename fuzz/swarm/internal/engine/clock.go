@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file chooses between real and virtual time.
@@ -57,7 +58,7 @@ const probeRounds = 3
 func (e *Engine) probeClocks(ctx context.Context) (target, reference error) {
 	for range probeRounds {
 		target, reference = e.probeClock(ctx, e.opts.Target), e.probeClock(ctx, e.opts.Reference)
-		if e.opts.Trace != nil && !e.env.OnlyNew { // the default reference, in a container, must not keep a replay from showing its bug
+		if e.opts.Trace != nil && e.referenceKind() != refkind.OtherBuild { // the default reference, in a container, must not keep a replay from showing its bug
 			reference = nil
 		}
 		e.failsInRealTime(ctx, e.reference, reference)
@@ -108,7 +109,7 @@ func (e *Engine) isTargetsFault(ctx context.Context, target, reference error) bo
 	switch {
 	case target == nil || ctx.Err() != nil:
 		return false
-	case !e.env.OnlyNew || reference != nil:
+	case e.referenceKind() != refkind.OtherBuild || reference != nil:
 		return crashesInProbe(target) && !crashesInProbe(reference)
 	}
 	isAsked := !e.env.Baseline.Predates().Has(checks.SwarmAnswers)
@@ -123,7 +124,7 @@ func crashesInProbe(err error) bool {
 // whyReal puts the results of both probes into one error. It is nil if they have passed.
 func (e *Engine) whyReal(target, reference error) error {
 	switch {
-	case target != nil && reference == nil && e.env.OnlyNew:
+	case target != nil && reference == nil && e.referenceKind() == refkind.OtherBuild:
 		return fmt.Errorf("%w; the target cannot: %w", clock.ErrOnlyTargetIsReal, target)
 	case target != nil:
 		return fmt.Errorf("%s%w", clock.CannotTakeTurns, target)

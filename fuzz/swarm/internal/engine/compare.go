@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file runs an episode in virtual time on the reference too.
@@ -22,7 +23,7 @@ import (
 // WhyNotCompared says why the answers of two builds are not compared. It is empty if they are.
 func (e *Engine) WhyNotCompared() string {
 	switch {
-	case !e.env.OnlyNew || e.reference == nil:
+	case e.referenceKind() != refkind.OtherBuild:
 		return "the other build is missing; add --new and --oracle"
 	case e.env.Bugs != nil && e.env.Bugs.FailuresOnly:
 		return "--failures-only leaves that out"
@@ -39,7 +40,7 @@ func (e *Engine) comparesAnswers() bool { return e.WhyNotCompared() == "" }
 // runReference returns nil if the reference's run would say nothing about the target's.
 func (e *Engine) runReference(ctx context.Context, target *drive.Result, o drive.Options) (*drive.Result, error) {
 	t := target.Trace
-	if !t.Virtual || !e.env.OnlyNew || e.reference == nil {
+	if !t.Virtual || e.referenceKind() != refkind.OtherBuild {
 		return nil, nil
 	}
 	if isCompared := o.Transcribe && e.inCommon(t) == t; !isCompared && target.Violations == nil {

@@ -37,7 +37,7 @@ func (e *Engine) Format() subject.Format {
 	}
 	return subject.Format{
 		Takes: func(ext string, _ []byte) bool { return ext == trace.Ext }, Parse: e.parse, Replay: e.Replay,
-		Register: e.register, Avoid: e.avoidance(), HasReference: e.reference != nil, Given: e.opts.Trace != nil,
+		Register: e.register, Avoid: e.avoidance(), Reference: e.referenceKind(), Given: e.opts.Trace != nil,
 		Reruns: reruns, Waits: !e.SharesMachine,
 	}
 }

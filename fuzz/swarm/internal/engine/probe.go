@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -68,7 +69,7 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 		return nil, errors.Join(err, e.Close())
 	}
 	offer := draw.Offer{Target: opts.Target, Clocks: clocks, Seeded: opts.Seeded, Compared: e.comparesAnswers()}
-	if env.OnlyNew {
+	if e.referenceKind() == refkind.OtherBuild {
 		offer.Reference = opts.Reference
 		if opts.Reference.Unblocks && !opts.Target.Unblocks {
 			e.lacks = append(e.lacks, campaign.Lack{Cause: verdict.Lacks + " CLIENT UNBLOCK", Evidence: "only the reference answers it"})
@@ -94,12 +95,19 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	return e, nil
 }
 
+func (e *Engine) referenceKind() refkind.Kind {
+	if e.reference == nil {
+		return refkind.None
+	}
+	return refkind.OfLive(e.env.OnlyNew)
+}
+
 // mayMix reports whether the engine may run a cluster of both builds.
 func (e *Engine) mayMix() bool {
 	if t := e.opts.Trace; t != nil {
 		return t.Reference != nil
 	}
-	return e.env.OnlyNew
+	return e.referenceKind() == refkind.OtherBuild
 }
 
 func newEngine(env campaign.Env, opts Options, target runner) *Engine {
@@ -125,7 +133,7 @@ func (e *Engine) probeStarts(ctx context.Context, offer *draw.Offer) (refused []
 	if offer.TLS = target == "" && reference == ""; !offer.TLS {
 		refused = append(refused, "TLS")
 	}
-	if e.env.OnlyNew && reference == "" && target == feature.RefusesTLS { // the register has a crash
+	if e.referenceKind() == refkind.OtherBuild && reference == "" && target == feature.RefusesTLS { // the register has a crash
 		e.lacks = append(e.lacks, campaign.Lack{Cause: verdict.Lacks + " TLS", Evidence: target})
 	}
 	return refused
@@ -175,7 +183,7 @@ func (e *Engine) probeShapes(ctx context.Context, target *drive.Pool, offer *dra
 			continue
 		}
 		what := fmt.Sprintf("clusters of %v", wanted[i])
-		if e.LeftOut = append(e.LeftOut, what+": "+why.Error()); !e.env.OnlyNew && q.result.Refusal == "" {
+		if e.LeftOut = append(e.LeftOut, what+": "+why.Error()); e.referenceKind() != refkind.OtherBuild && q.result.Refusal == "" {
 			e.lacks = append(e.lacks, campaign.Lack{Cause: verdict.Lacks + " " + what, Evidence: why.Error()})
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // quiet is a trace with at most one operation, and no load. It shows whether a cluster forms, or whether an ability can be used.
@@ -26,7 +27,7 @@ type quiet struct {
 
 // decider returns the build on which quiet traces run. With two builds it is the reference, so that the target cannot narrow a campaign.
 func (e *Engine) decider() (*drive.Server, runner) {
-	if e.env.OnlyNew {
+	if e.referenceKind() == refkind.OtherBuild {
 		return e.opts.Reference, e.reference
 	}
 	return e.opts.Target, e.target
@@ -34,7 +35,7 @@ func (e *Engine) decider() (*drive.Server, runner) {
 
 // quietWith returns a quiet trace that ends with some steps. A trace for the target writes no data, so that an error can only be a refusal.
 func (e *Engine) quietWith(a drive.Ability, setup trace.Setup, steps ...trace.Step) *quiet {
-	if e.env.OnlyNew {
+	if e.referenceKind() == refkind.OtherBuild {
 		write := trace.Step{Node: trace.Master, Conn: "c1", Verb: trace.Do, Args: []string{"INCR", trace.Counter}}
 		steps = slices.Insert(steps, 0, write)
 	}
@@ -89,7 +90,7 @@ func (e *Engine) runQuiet(ctx context.Context, all ...*quiet) {
 	defer cancel()
 	for _, q := range all {
 		own := ctx
-		if e.env.OnlyNew && len(q.trace.Nodes) > 1 { // only the reference may narrow a campaign, and never to nothing
+		if e.referenceKind() == refkind.OtherBuild && len(q.trace.Nodes) > 1 { // only the reference may narrow a campaign, and never to nothing
 			own = limited
 		}
 		wg.Go(func() {
@@ -107,7 +108,7 @@ func (e *Engine) runQuiet(ctx context.Context, all ...*quiet) {
 			continue
 		}
 		for _, v := range q.result.Violations {
-			if e.env.OnlyNew && q.rulesOut(v) && unable[v.Check.Ability()] == "" {
+			if e.referenceKind() == refkind.OtherBuild && q.rulesOut(v) && unable[v.Check.Ability()] == "" {
 				unable[cmp.Or(q.ability, v.Check.Ability())] = "a quiet cluster of the reference fails the check " + string(v.Check)
 			}
 		}

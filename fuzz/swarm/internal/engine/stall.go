@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file reports a target that fails in virtual time only.
@@ -21,7 +22,7 @@ import (
 // candidatesOfStall returns the target's stall if the other of two builds gets through the same steps. Without that build, nothing tells a narrow
 // hang from a wait that the preload library does not know.
 func (e *Engine) candidatesOfStall(ctx context.Context, stalled *drive.Result) ([]triage.Candidate, error) {
-	if !e.env.OnlyNew || e.reference == nil {
+	if e.referenceKind() != refkind.OtherBuild {
 		return nil, nil
 	}
 	reference, err := e.run(ctx, e.reference, stalled.Trace, drive.Options{Only: drive.Turns})

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -25,8 +26,8 @@ type Config struct {
 	Oracle *oracle.Identity
 	// Foreign is set if the case was not recorded from that oracle, which then decides alone.
 	Foreign bool
-	// Pair is set if the sides are two builds, one of which may run alone. Any oracle is then foreign.
-	Pair bool
+	// Reference is the kind of the reference. Either of two builds may run alone, and any oracle is then foreign.
+	Reference refkind.Kind
 	// Substitute is set if that oracle only stands in for the recorded server. If it departs from the recording where the target differs
 	// from it, the case ends as inconclusive, with [verdict.Result].Changed set.
 	Substitute bool
@@ -96,7 +97,7 @@ func (j *Judge) Reaches(number int) bool {
 	if why := j.unrecorded(number); why != "" {
 		j.res.Inconsistent = j.c.Inconsistent && j.res.Verdict == verdict.Pass
 		j.stopEarly(why, Unrecorded(j.c))
-	} else if !j.cfg.Pair && number <= len(j.c.Steps) && j.missingCommand.blocks(j.c.Steps[number-1]) != "" {
+	} else if j.cfg.Reference != refkind.OtherBuild && number <= len(j.c.Steps) && j.missingCommand.blocks(j.c.Steps[number-1]) != "" {
 		j.stopEarly(j.missingCommand.need, outcome.ReferenceLacks)
 	} else if why := j.recordings.stop(number); why != "" {
 		j.stopEarly(why, outcome.Unrecorded)
@@ -114,7 +115,7 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 		return true
 	}
 	st := j.c.Steps[number-1]
-	if j.cfg.Pair {
+	if j.cfg.Reference == refkind.OtherBuild {
 		j.applyOmit(st, step)
 		j.judgePair(st, step, seen)
 		j.res.Steps = append(j.res.Steps, *step)
@@ -155,7 +156,7 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 
 // Finish names the faults, whose causes need the servers' logs, and sets the reason code.
 func (j *Judge) Finish() {
-	if j.cfg.Pair {
+	if j.cfg.Reference == refkind.OtherBuild {
 		judge.Settle(j.res)
 	}
 	j.nameFaults()

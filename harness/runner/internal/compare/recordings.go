@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -158,7 +159,7 @@ func (j *Judge) stopEarly(why string, reason outcome.Outcome) {
 	case verdict.Known:
 		j.res.EndedEarly = why
 	}
-	if j.cfg.Pair {
+	if j.cfg.Reference == refkind.OtherBuild {
 		j.res.Unreached = reason
 	}
 }
@@ -173,7 +174,7 @@ func (j *Judge) Conclude(lacks feature.Set) {
 	if lacks != 0 && why == "" {
 		why = "needs " + lacks.Title() + ", which the reference lacks"
 	}
-	if why != "" && j.res.Verdict == verdict.Pass && !j.cfg.Pair {
+	if why != "" && j.res.Verdict == verdict.Pass && j.cfg.Reference != refkind.OtherBuild {
 		j.res.Verdict, j.res.Cause, j.res.Agreeing, j.res.Unreached = verdict.Skip, why, nil, outcome.ReferenceLacks
 	}
 }

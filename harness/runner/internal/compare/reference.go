@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -48,7 +49,7 @@ func (j *Judge) SetWant(op *verb.Reading, step *verdict.Step) {
 	if j.cfg.Foreign {
 		noteRefusedStart(op, step, *j.cfg.Oracle)
 	}
-	if j.cfg.Foreign && !j.cfg.Pair {
+	if j.cfg.Foreign && j.cfg.Reference != refkind.OtherBuild {
 		noteMissingReply(op, step.Oracle, *j.cfg.Oracle)
 		j.outOfStep.note(op, step, *j.cfg.Oracle)
 	}
@@ -116,7 +117,9 @@ func (m missingCommand) blocks(op *verb.Reading) string {
 }
 
 // MissesCommand reports whether the reference did not know a command of the case, so that the target may be in another state.
-func (j *Judge) MissesCommand() bool { return j.missingCommand.need != "" && !j.cfg.Pair }
+func (j *Judge) MissesCommand() bool {
+	return j.missingCommand.need != "" && j.cfg.Reference != refkind.OtherBuild
+}
 
 // noteMissingCommand inspects the reference's answer to a step. unknown is set if the step is not to be judged, and skip says why the case
 // ends with it.
@@ -130,10 +133,10 @@ func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (unknow
 	}
 	redis := op.Step.Original()
 	name := panel.MissingCommand(answer, redis)
-	if name == "" && j.cfg.Pair && step.Oracle.NoCommand && verb.Has[*verb.Command](op) {
+	if name == "" && j.cfg.Reference == refkind.OtherBuild && step.Oracle.NoCommand && verb.Has[*verb.Command](op) {
 		name = verb.Describe(j.c.Case, op.Step)
 	}
-	if name == "" || j.cfg.Pair && !slices.Equal(step.Target.Lines, answer) {
+	if name == "" || j.cfg.Reference == refkind.OtherBuild && !slices.Equal(step.Target.Lines, answer) {
 		return false, ""
 	}
 	need := "needs " + name + ", which " + server + " does not know"

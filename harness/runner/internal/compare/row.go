@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // The rows of a sheet do not depend on each other. So each is judged by itself, and neither a difference nor a command that the reference
@@ -16,7 +17,7 @@ import (
 // that this reference does not have.
 func (j *Judge) setWantOfRow(op *verb.Reading, step *verdict.Step) {
 	switch row, isRow := op.Op.(*verb.Row); {
-	case !isRow || j.cfg.Pair || step.Oracle == nil || step.Oracle.Fault != nil:
+	case !isRow || j.cfg.Reference == refkind.OtherBuild || step.Oracle == nil || step.Oracle.Fault != nil:
 	case row.Has(matrix.Specified):
 		step.Oracle, step.Want = nil, op.Step.Expect
 	case op.Step.Added:
@@ -37,7 +38,7 @@ func (j *Judge) setWantOfRow(op *verb.Reading, step *verdict.Step) {
 
 // judgeRow is [Judge.Step] for a row.
 func (j *Judge) judgeRow(row *verb.Row, step *verdict.Step) {
-	if step.Target != nil && !step.Faulty() && matrix.Missing(step.Want) && (!j.cfg.Pair || slices.Equal(step.Want, step.Target.Lines)) {
+	if step.Target != nil && !step.Faulty() && matrix.Missing(step.Want) && (j.cfg.Reference != refkind.OtherBuild || slices.Equal(step.Want, step.Target.Lines)) {
 		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
 		return
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // judgeUnbuilt ends the case if the topology could not be built in this step, and reports whether it did.
@@ -57,8 +58,8 @@ func (j *Judge) judgeImpossible(step *verdict.Step, seen Observed) {
 // The step keeps its causes. A crash or a hang remains a failure.
 func (j *Judge) judgeSetup(st *verb.Reading, step *verdict.Step, seen Observed) {
 	t := step.Target
-	if j.cfg.Plan == nil || !j.cfg.Plan.Of(st).Setup || t == nil || fatal(step) || j.cfg.Pair && step.Faulty() || slices.Equal(t.Lines, step.Want) ||
-		step.Verdict != verdict.Fail && step.Verdict != verdict.Known {
+	if j.cfg.Plan == nil || !j.cfg.Plan.Of(st).Setup || t == nil || fatal(step) || j.cfg.Reference == refkind.OtherBuild && step.Faulty() ||
+		slices.Equal(t.Lines, step.Want) || step.Verdict != verdict.Fail && step.Verdict != verdict.Known {
 		return
 	}
 	j.res.EndedEarly = ""

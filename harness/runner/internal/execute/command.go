@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -36,7 +37,7 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 	if err == nil && out.replyPending && c.mustServeWrites() {
 		err = c.node.checkWrites(ctx)
 	}
-	if c.side.pair && out.replyPending && !slices.Contains(c.Step.Original(), verb.Nothing) {
+	if c.side.referenceKind == refkind.OtherBuild && out.replyPending && !slices.Contains(c.Step.Original(), verb.Nothing) {
 		c.node.conns[c.Conn].Close() // later commands would wait as long, or take this one's reply
 		if err == nil && c.mustAnswer() {
 			err = c.node.pingEachThread(ctx)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // refusals follows the commands that the last side has refused although they should have changed something. It is zero until the first.
@@ -58,9 +59,9 @@ func (r *refusals) neededBy(st *verb.Reading) int {
 // noteRefusal follows a step that all sides have answered.
 func (l *Lockstep) noteRefusal(st *verb.Reading, step *verdict.Step) {
 	switch {
-	case l.cfg.Pair && len(l.sides) == 2 && !slices.Equal(step.Oracle.Lines, step.Target.Lines):
+	case l.cfg.Reference == refkind.OtherBuild && len(l.sides) == 2 && !slices.Equal(step.Oracle.Lines, step.Target.Lines):
 		l.refusals.note(st, nil, nil) // one of them may have executed it
-	case l.cfg.Pair:
+	case l.cfg.Reference == refkind.OtherBuild:
 		l.refusals.note(st, step.Want, cmp.Or(step.Target, step.Oracle).Lines)
 	case step.Target != nil:
 		l.refusals.note(st, step.Reference(), step.Target.Lines)

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -37,7 +38,8 @@ func (c *call) exits(ctx context.Context, op *verb.Exits) (Output, error) {
 		return Output{}, n.crash()
 	}
 	// Two sanitizer builds compare all their leaks at the end of the case.
-	if report := crash.Final(n.live.Log()); report != nil && report.Class == crash.Leak && !(c.side.pair && n.driver.Identity().FindsLeaks) {
+	comparesLeaks := c.side.referenceKind == refkind.OtherBuild && n.driver.Identity().FindsLeaks
+	if report := crash.Final(n.live.Log()); report != nil && report.Class == crash.Leak && !comparesLeaks {
 		return Output{}, n.crash()
 	}
 	n.down = true

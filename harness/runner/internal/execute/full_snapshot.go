@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/slot"
@@ -17,7 +18,7 @@ func (c *call) fullSnapshot(ctx context.Context) (Output, error) {
 	s, id := c.side, c.side.driver.Identity()
 	side := state.Side{
 		Fold: s.names.Fold, Real: s.isReal, Several: len(s.order) > 1, Polled: s.traits.PollsKeys, Restarted: s.traits.Restarts,
-		ShardsBug: s.pair || mayHaveShardsBug(id), Unsampled: int(slot.Of([]byte(client.CheckKey))),
+		ShardsBug: s.referenceKind == refkind.OtherBuild || mayHaveShardsBug(id), Unsampled: int(slot.Of([]byte(client.CheckKey))),
 	}
 	var fault error
 	failed := func(name string, err error) {

@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/waittimes"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -41,8 +42,8 @@ type Config struct {
 	Patience time.Duration
 	// Foreign is set if the case was not recorded from the oracle. The target then waits for the oracle's answers.
 	Foreign bool
-	// Pair is set if the sides are two builds, of which neither leads. One of them may run alone.
-	Pair bool
+	// Reference is the kind of the reference. Neither of two builds leads, and either may run alone.
+	Reference refkind.Kind
 	// TargetFirst lets the target begin each step, and start its servers, before the oracle.
 	TargetFirst bool
 	// LeftOut are the lines of the steps that the case runs without.
@@ -156,16 +157,16 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	var leaveGate func()
 	patience, needs := l.cfg.Patience, l.refusals.neededBy(st)
 	// A live reference that needs longer than the recorded one gives the target more time. One that has executed a refused command does not.
-	shortened := l.ration(st, needs != 0) && (needs == 0 || l.cfg.Pair)
+	shortened := l.ration(st, needs != 0) && (needs == 0 || l.cfg.Reference == refkind.OtherBuild)
 	switch {
 	case l.last().adrift || l.sides[0].adrift || shortened && needs != 0:
 		patience = slowdown.Limit(ctx, minWait)
 	case shortened:
 		patience = max(patience, slowdown.Limit(ctx, minWait))
 	}
-	together, reference := newRendezvous(patience, len(l.sides), st), newReferenceAnswer(l.cfg.Foreign && !l.cfg.Pair)
+	together, reference := newRendezvous(patience, len(l.sides), st), newReferenceAnswer(l.cfg.Foreign && l.cfg.Reference != refkind.OtherBuild)
 	var seen *sightings
-	if l.cfg.Pair {
+	if l.cfg.Reference == refkind.OtherBuild {
 		seen = &sightings{last: map[*side][]string{}}
 	}
 	order := l.sides
@@ -199,7 +200,7 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	if leaveGate != nil {
 		leaveGate()
 	}
-	if o, t := step.Oracle, step.Target; l.cfg.Pair && o != nil && t != nil && (o.Surplus || t.Surplus) && l.allHaveSurplus(st) {
+	if o, t := step.Oracle, step.Target; l.cfg.Reference == refkind.OtherBuild && o != nil && t != nil && (o.Surplus || t.Surplus) && l.allHaveSurplus(st) {
 		o.Surplus, t.Surplus = false, false
 	}
 	remarks.Needs = needs

@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // replace kills a node and starts the side's other server in its place. Each server must be able to read the other's nodes.conf.
 func (s *side) replace(ctx context.Context, n *node) error {
 	next := s.other(n)
-	if next == n.driver && !s.pair { // two builds must keep the same files
+	if next == n.driver && s.referenceKind != refkind.OtherBuild { // two builds must keep the same files
 		return n.live.Restart(ctx)
 	}
 	if err := n.live.Kill(); err != nil {

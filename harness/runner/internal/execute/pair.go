@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -93,7 +94,7 @@ func (l *Lockstep) allHaveSurplus(st *verb.Reading) bool {
 // filtered returns the fields of a reply that a step has not asked for.
 func (s *side) filtered(st *verb.Reading, out Output) *verdict.Filtered {
 	q := verb.QuestionOf(st.Op)
-	if !s.pair || out.whole == nil || q == nil {
+	if s.referenceKind != refkind.OtherBuild || out.whole == nil || q == nil {
 		return nil
 	}
 	others := slices.DeleteFunc(fieldNames(*out.whole), func(name string) bool { return slices.Contains(q.Fields, name) })
@@ -129,11 +130,11 @@ func (s *side) noteDeparture(st *verb.Reading, a *verdict.Answer) {
 	written, silent := st.Step.Original(), slices.Contains(a.Lines, verb.Nothing)
 	s.departed = s.departed || silent || written != nil && !slices.Equal(a.Lines, written)
 	missed := silent && !verb.Has[*verb.Command](st) && !slices.Contains(written, verb.Nothing)
-	s.adrift = s.adrift || s.pair && written != nil && (missed || a.NoCommand && !panel.IsError(written))
+	s.adrift = s.adrift || s.referenceKind == refkind.OtherBuild && written != nil && (missed || a.NoCommand && !panel.IsError(written))
 }
 
 // answersWith reports whether the error of a step is the side's answer to it. Once the side has left the script, a step may need what
 // is not there. Starting a server needs nothing from earlier steps.
 func (s *side) answersWith(st *verb.Reading, err error) bool {
-	return s.pair && (causedByServer(err) || s.departed && st.Err == nil && !verb.Has[*verb.StartNode](st))
+	return s.referenceKind == refkind.OtherBuild && (causedByServer(err) || s.departed && st.Err == nil && !verb.Has[*verb.StartNode](st))
 }

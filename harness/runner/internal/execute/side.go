@@ -26,6 +26,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/dataset"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -48,15 +49,15 @@ type side struct {
 	noted dataset.Data
 
 	// These come from the Config.
-	oracle    oracle.Driver  // starts nodes with make=oracle; equals driver on the oracle side
-	ofOracle  feature.Server // what the probe found of that driver
-	pair      bool
-	leftOut   []int
-	seed      uint64
-	starts    suite.Gate
-	lag       lag
-	retryPing bool
-	proven    *Proofs
+	oracle        oracle.Driver  // starts nodes with make=oracle; equals driver on the oracle side
+	ofOracle      feature.Server // what the probe found of that driver
+	referenceKind refkind.Kind
+	leftOut       []int
+	seed          uint64
+	starts        suite.Gate
+	lag           lag
+	retryPing     bool
+	proven        *Proofs
 
 	// These are for the rows of a sheet. errorTexts caches the canonical lines of their errors.
 	sheet         *matrix.Sheet
@@ -111,7 +112,8 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 	s := &side{
 		role: own.Role, driver: own.Driver, dialect: own.Dialect, trusted: own.Trusted, hardened: own.Hardened, injected: own.Lie,
 		server: own.Server, builder: own.Builder, waits: own.Waits,
-		pair: cfg.Pair, leftOut: cfg.LeftOut, seed: cfg.Seed, starts: cfg.Starts, lag: lag(cfg.Lag), retryPing: cfg.RetryPing, proven: cfg.Proofs,
+		referenceKind: cfg.Reference, leftOut: cfg.LeftOut, seed: cfg.Seed, starts: cfg.Starts, lag: lag(cfg.Lag),
+		retryPing: cfg.RetryPing, proven: cfg.Proofs,
 		traits: traits, omit: c.Header.Omit, probeAtEnd: c.Header.ProbeAtEnd, targetOnly: c.Header.TargetOnly, needsX86: c.Declared.X86,
 		snapshots: cfg.FinalSnapshot || traits.Snapshots, strict: cfg.Strict, bothLinks: c.Header.BothLinks,
 		login: c.Header.Login, smallBuffers: c.Header.SmallBuffers,
@@ -199,7 +201,9 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 }
 
 // underTest reports whether the side is the target, or one of two builds.
-func (s *side) underTest() bool { return s.pair || s.role == verdict.Target }
+func (s *side) underTest() bool {
+	return s.referenceKind == refkind.OtherBuild || s.role == verdict.Target
+}
 
 // serverOf returns what the probe found of the server that a driver starts.
 func (s *side) serverOf(d oracle.Driver) *feature.Server {

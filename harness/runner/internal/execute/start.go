@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -44,7 +45,7 @@ func (c *call) startNode(ctx context.Context, op *verb.StartNode) (Output, error
 
 // startNode starts a server and learns its id. A refusal to start is an answer, not an error, because a case may be testing for it.
 func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.NodeSpec) (Output, error) {
-	if driver == s.driver || s.pair {
+	if driver == s.driver || s.referenceKind == refkind.OtherBuild {
 		spec.Directives = s.accepted(spec.Directives, s.serverOf(driver))
 	}
 	spec.Directives = s.inMode(spec.Directives, driver)

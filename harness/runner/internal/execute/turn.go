@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // turn orders the server starts of one step. A side starts its server once the previous side's is up, and shares that side's place in the
@@ -33,7 +34,7 @@ func (s *side) inTurn(ctx context.Context, start func() error) error {
 			return err
 		}
 		*t.leave = sync.OnceFunc(s.starts.Leave)
-		if s.pair { // a build that hangs as it starts would hold up all other cases, in every retry
+		if s.referenceKind == refkind.OtherBuild { // a build that hangs as it starts would hold up all other cases, in every retry
 			time.AfterFunc(slowdown.Limit(ctx, minWait), *t.leave)
 		}
 	}

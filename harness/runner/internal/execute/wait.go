@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -89,7 +90,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 			}
 		}
 		logged := n.logged()
-		out, err := look(ctx, over || goal.final || c.side.pair && time.Since(begun) > minWait/2)
+		out, err := look(ctx, over || goal.final || c.side.referenceKind == refkind.OtherBuild && time.Since(begun) > minWait/2)
 		if err != nil {
 			return out, err
 		}
@@ -124,7 +125,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 // always repeats a query for the given duration. It returns the first unexpected answer, or else the last answer.
 func (c *call) always(ctx context.Context, long time.Duration, ask func(context.Context) (Output, error)) (Output, error) {
 	want := c.Step.Expect
-	if c.side.reference != nil || c.side.pair {
+	if c.side.reference != nil || c.side.referenceKind == refkind.OtherBuild {
 		want = nil // a foreign reference may give another answer, but must keep giving it
 	}
 	defer c.side.clock.accelerate(0)()
