@@ -40,29 +40,24 @@ func NewTemplate(id bus.ID, busPort uint16) Template {
 // Word is a word of the puppet's template, for generated documentation.
 type Word struct{ Key, Doc string }
 
-// words are those of [Puppet.Set] besides the header words of wire/bus.
-var words = []struct {
+// templateWord is a word with its effect on a template.
+type templateWord struct {
 	Word
 	set func(t *Template, value string) error
-}{
+}
+
+// words are those of [Puppet.Set] besides the header words of wire/bus.
+var words = slices.Concat([]templateWord{
 	{Word{"id", "the puppet's node id; the same as sender"}, func(t *Template, v string) error {
 		_, err := bus.SetHeader(&t.Header, "sender", v)
 		return err
 	}},
 	{Word{"role", "master (and replicaof=-) or replica: sets the two role flags"}, setRole},
-	{Word{"hostname", "announced host name, or - for none"}, setText("hostname")},
-	{Word{"nodename", "announced human node name, or - for none"}, setText("nodename")},
-	{Word{"shardid", "announced shard id, or - for none"}, setText("shardid")},
-	{Word{"secret", "announced internal secret, or - for none"}, setText("secret")},
-	{Word{"client_ipv4", "Valkey: announced IPv4 address for clients, or - for none"}, setText("client_ipv4")},
-	{Word{"client_ipv6", "Valkey: announced IPv6 address for clients, or - for none"}, setText("client_ipv6")},
-	{Word{"client_port", "Valkey: announced port for clients, or - for none"}, setText("client_port")},
-	{Word{"client_tls_port", "Valkey: announced TLS port for clients, or - for none"}, setText("client_tls_port")},
-	{Word{"zone", "Valkey: announced availability zone, or - for none"}, setText("zone")},
+}, extensionWords(), []templateWord{
 	{Word{"dialect", "valkey: announce what a Valkey node does (the flags extensions, light_publish and light_module, and " +
 		"mflags=ext), and print received packets with its names; redis: do neither"}, setDialect},
 	{Word{"auto", "pong: answer PING and MEET; off: answer nothing"}, setAuto},
-}
+})
 
 // Words lists every word that [Puppet.Set] accepts.
 func Words() []Word {
@@ -192,32 +187,6 @@ func setAuto(t *Template, v string) error {
 	}
 	t.AutoPong = v == "pong"
 	return nil
-}
-
-// setText makes the setter of a one-value extension. Lines are kept in the order in which nodes write
-// extensions.
-func setText(ext string) func(t *Template, v string) error {
-	prefix := "ext " + ext + " "
-	return func(t *Template, v string) error {
-		t.Exts = slices.DeleteFunc(t.Exts, func(line string) bool { return strings.HasPrefix(line, prefix) })
-		if v == "-" {
-			return nil
-		}
-		line := prefix + v
-		if _, err := bus.Build(bus.Header{}, []string{"PING"}, []string{line}); err != nil {
-			return err
-		}
-		t.Exts = append(t.Exts, line)
-		slices.SortStableFunc(t.Exts, func(a, b string) int { return extRank(a) - extRank(b) })
-		return nil
-	}
-}
-
-func extRank(line string) int {
-	order := []string{"hostname", "nodename", "client_ipv4", "client_ipv6", "client_port", "client_tls_port", "zone", "shardid", "secret"}
-	return slices.IndexFunc(order, func(ext string) bool {
-		return strings.HasPrefix(line, "ext "+ext+" ")
-	})
 }
 
 // answerTimeout limits the write of an automatic answer to a node that does not read, because Set waits for it.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/node/nodesconf"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -67,12 +68,13 @@ func (n *Node) openSlots() (open []nodesconf.Open) {
 }
 
 // statNames are the message types as CLUSTER INFO calls them (clusterGetMessageTypeString).
-var statNames = [bus.TypeCount]string{
-	bus.TypePing: "ping", bus.TypePong: "pong", bus.TypeMeet: "meet", bus.TypeFail: "fail",
-	bus.TypePublish: "publish", bus.TypeAuthRequest: "auth-req", bus.TypeAuthAck: "auth-ack",
-	bus.TypeUpdate: "update", bus.TypeMFStart: "mfstart", bus.TypeModule: "module",
-	bus.TypePublishShard: "publishshard",
-}
+var statNames = func() (names [bus.TypeCount]string) {
+	for t := range bus.Type(bus.TypeCount) {
+		names[t] = strings.ToLower(t.String())
+	}
+	names[bus.TypeAuthRequest], names[bus.TypeAuthAck] = "auth-req", "auth-ack"
+	return names
+}()
 
 // MigrationInfo holds the CLUSTER INFO counters of atomic slot migration, which the core does not track: active tasks, and active trims.
 type MigrationInfo struct{ Tasks, Trims, TrimKeys, Trimmed, Started, Completed, Cancelled int }

@@ -39,18 +39,18 @@ func check(frame []byte, drop int) Rule {
 		return RuleDebugDrop
 	}
 	body := frame[HeaderLen:]
-	switch t {
-	case TypePing, TypePong, TypeMeet:
+	switch t.form() {
+	case bodyPing:
 		return checkPing(frame)
-	case TypeFail:
+	case bodyFail:
 		return checkLen(body, failLen)
-	case TypePublish, TypePublishShard:
+	case bodyPublish:
 		return checkPublish(body)
-	case TypeAuthRequest, TypeAuthAck, TypeMFStart:
+	case bodyEmpty:
 		return checkLen(body, 0)
-	case TypeUpdate:
+	case bodyUpdate:
 		return checkLen(body, updateLen)
-	case TypeModule:
+	case bodyModule:
 		return checkModule(body)
 	default:
 		return RuleUnknownType

@@ -37,33 +37,6 @@ const (
 	forgottenLen     = IDLen + 8
 )
 
-// Type is the message type in a packet's header.
-type Type uint16
-
-// The message types of Redis 8.6. Any other value is of no known type.
-const (
-	TypePing         Type = 0
-	TypePong         Type = 1
-	TypeMeet         Type = 2
-	TypeFail         Type = 3
-	TypePublish      Type = 4
-	TypeAuthRequest  Type = 5 // FAILOVER_AUTH_REQUEST: may I fail over?
-	TypeAuthAck      Type = 6 // FAILOVER_AUTH_ACK: yes, you have my vote
-	TypeUpdate       Type = 7
-	TypeMFStart      Type = 8
-	TypeModule       Type = 9
-	TypePublishShard Type = 10
-
-	// TypeCount is the number of known types.
-	TypeCount = 11
-)
-
-// Known reports whether Redis 8.6 has a name for t.
-func (t Type) Known() bool { return t < TypeCount }
-
-// Gossips reports whether packets of type t carry gossip and extensions.
-func (t Type) Gossips() bool { return t <= TypeMeet }
-
 // NodeFlags are the flags of a node, in a header about its sender and in a gossip
 // entry about another node.
 type NodeFlags uint16
@@ -113,18 +86,3 @@ func (m MFlags) Has(x byte) bool { return m[0]&x == x }
 
 // Names lists the flags of byte 0, as in "paused,ext". It is "-" if none is set.
 func (m MFlags) Names() string { return string(mflagNames.appendBits(nil, uint64(m[0]))) }
-
-// ExtType is the type of an extension.
-type ExtType uint16
-
-// The extensions of Redis 8.6.
-const (
-	ExtHostname  ExtType = 0 // NUL-terminated text
-	ExtNodename  ExtType = 1 // HUMAN_NODENAME, NUL-terminated text
-	ExtForgotten ExtType = 2 // FORGOTTEN_NODE: id, 8-byte time to live in seconds
-	ExtShardID   ExtType = 3 // 40 bytes
-	ExtSecret    ExtType = 4 // INTERNALSECRET, 40 bytes
-
-	// ExtCount is the number of known extension types.
-	ExtCount = 5
-)

@@ -28,18 +28,18 @@ func (d *Decoder) Decode(b []byte) (*Packet, error) {
 }
 
 func (d *Decoder) body(t Type) Body {
-	switch t {
-	case TypePing, TypePong, TypeMeet:
+	switch t.form() {
+	case bodyPing:
 		return &d.ping
-	case TypeFail:
+	case bodyFail:
 		return &d.fail
-	case TypePublish, TypePublishShard:
+	case bodyPublish:
 		return &d.publish
-	case TypeAuthRequest, TypeAuthAck, TypeMFStart:
+	case bodyEmpty:
 		return &d.empty
-	case TypeUpdate:
+	case bodyUpdate:
 		return &d.update
-	case TypeModule:
+	case bodyModule:
 		return &d.module
 	default:
 		return &d.unknown

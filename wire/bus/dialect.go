@@ -142,26 +142,3 @@ func (d Dialect) extNames() *names {
 	}
 	return &extNames
 }
-
-// extForm is the layout of an extension's payload.
-type extForm uint8
-
-const (
-	formUnknown   extForm = iota
-	formText              // terminated by NUL
-	formForgotten         // an id and a time to live
-	formID
-	formPort
-)
-
-var extForms = [...][]extForm{
-	Redis:  {formText, formText, formForgotten, formID, formID},
-	Valkey: {formText, formText, formForgotten, formID, formText, formText, formPort, formPort, formText},
-}
-
-func (d Dialect) extForm(t ExtType) extForm {
-	if int(t) >= len(extForms[d]) {
-		return formUnknown
-	}
-	return extForms[d][t]
-}

@@ -17,9 +17,6 @@ const LightHeaderLen = offCount + 2
 
 const lightBit Type = 0x8000
 
-// MayBeLight reports whether Valkey takes packets of type t with a light header.
-func (t Type) MayBeLight() bool { return t == TypePublish || t == TypePublishShard || t == TypeModule }
-
 // Light reports whether the frame reaches its type, and that has the bit by which Valkey takes the header for a light one.
 func (v View) Light() bool { return len(v) >= offType+2 && v.Type()&lightBit != 0 }
 

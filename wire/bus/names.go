@@ -15,19 +15,26 @@ type names struct {
 	other   string            // what precedes the number of a value that has no name
 }
 
-var typeNames = names{
-	of: []string{
-		"PING", "PONG", "MEET", "FAIL", "PUBLISH", "FAILOVER_AUTH_REQUEST", "FAILOVER_AUTH_ACK", "UPDATE",
-		"MFSTART", "MODULE", "PUBLISHSHARD",
-	},
-	aliases: map[string]uint64{"AUTH_REQUEST": uint64(TypeAuthRequest), "AUTH_ACK": uint64(TypeAuthAck)},
-	other:   "TYPE",
-}
+var typeNames = func() names {
+	n := names{aliases: map[string]uint64{}, other: "TYPE"}
+	for t, row := range typeTable {
+		n.of = append(n.of, row.name)
+		if row.alias != "" {
+			n.aliases[row.alias] = uint64(t)
+		}
+	}
+	return n
+}()
 
 var stateNames = names{of: []string{"ok", "fail"}}
 
-var extNames = names{
-	of: []string{"hostname", "nodename", "forgotten", "shardid", "secret"},
+var extNames, valkeyExtNames = namesIn(Redis.extTable()), namesIn(Valkey.extTable())
+
+func namesIn(table []extRow) (n names) {
+	for _, row := range table {
+		n.of = append(n.of, row.name)
+	}
+	return n
 }
 
 var flagNames = names{

@@ -138,18 +138,18 @@ func (p *Packet) newBody() Body {
 
 // newBody is an empty body for packets of type t.
 func newBody(t Type) Body {
-	switch t {
-	case TypePing, TypePong, TypeMeet:
+	switch t.form() {
+	case bodyPing:
 		return &Ping{}
-	case TypeFail:
+	case bodyFail:
 		return &Fail{}
-	case TypePublish, TypePublishShard:
+	case bodyPublish:
 		return &Publish{}
-	case TypeAuthRequest, TypeAuthAck, TypeMFStart:
+	case bodyEmpty:
 		return &Empty{}
-	case TypeUpdate:
+	case bodyUpdate:
 		return &Update{}
-	case TypeModule:
+	case bodyModule:
 		return &Module{}
 	default:
 		return &Unknown{}

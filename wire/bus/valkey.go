@@ -12,25 +12,9 @@ const (
 	FlagPrimaryFailed NodeFlags = 1 << 13 // a replica whose master has failed in its own view
 )
 
-// The extensions that Valkey adds. They say what clients are to see of the sender.
-const (
-	ExtClientIPv4    ExtType = 4 // NUL-terminated text; the same number as Redis's [ExtSecret]
-	ExtClientIPv6    ExtType = 5 // NUL-terminated text
-	ExtClientPort    ExtType = 6 // 2 bytes
-	ExtClientTLSPort ExtType = 7 // 2 bytes
-	ExtZone          ExtType = 8 // AVAILABILITY_ZONE, NUL-terminated text
-
-	// ValkeyExtCount is the number of extension types that Valkey knows.
-	ValkeyExtCount = 9
-)
-
 var valkeyFlagNames = names{
 	of:      slices.Concat(flagNames.of, []string{"light_publish", "light_module", "primary_failed"}),
 	aliases: flagNames.aliases,
-}
-
-var valkeyExtNames = names{
-	of: slices.Concat(extNames.of[:ExtSecret], []string{"client_ipv4", "client_ipv6", "client_port", "client_tls_port", "zone"}),
 }
 
 // TextExt announces a text in an extension of type t: terminated and padded with NUL.
@@ -71,12 +55,12 @@ func checkValkey(frame []byte) Rule {
 		return RuleVersion
 	}
 	var rule Rule
-	switch body := frame[headerLen:]; t {
-	case TypePing, TypePong, TypeMeet:
+	switch body := frame[headerLen:]; t.form() {
+	case bodyPing:
 		return checkValkeyPing(frame)
-	case TypePublish, TypePublishShard:
+	case bodyPublish:
 		rule = checkPublish(body)
-	case TypeModule:
+	case bodyModule:
 		rule = checkModule(body)
 	default:
 		return check(frame, NoFilter)

@@ -100,7 +100,7 @@ func dictionary() []byte {
 	}
 	be := binary.BigEndian
 	add("signature", []byte(bus.Signature))
-	for t := range bus.TypePublishShard + 2 {
+	for t := range bus.Type(bus.TypeCount + 1) {
 		add("type_"+t.String(), be.AppendUint16(nil, uint16(t)))
 	}
 	for f := bus.FlagMaster; f <= bus.FlagExtensions; f <<= 1 {

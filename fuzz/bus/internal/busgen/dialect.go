@@ -17,7 +17,14 @@ import (
 const otherDialect = "other-dialect"
 
 // valkeyExts are the extensions that Redis does not know, or interprets differently.
-var valkeyExts = bus.Omit{Exts: []bus.ExtType{bus.ExtClientIPv4, bus.ExtClientIPv6, bus.ExtClientPort, bus.ExtClientTLSPort, bus.ExtZone}}
+var valkeyExts = func() (own bus.Omit) {
+	for t := range bus.ExtType(bus.ValkeyExtCount) {
+		if bus.Valkey.ExtName(t) != bus.Redis.ExtName(t) {
+			own.Exts = append(own.Exts, t)
+		}
+	}
+	return own
+}()
 
 func isValkeyExt(e bus.Extension) bool { return slices.Contains(valkeyExts.Exts, e.Type) }
 

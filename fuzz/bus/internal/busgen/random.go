@@ -1,6 +1,7 @@
 package busgen
 
 import (
+	"math"
 	"math/rand/v2"
 	"strings"
 
@@ -160,7 +161,7 @@ func (c *rng) packetType() bus.Type {
 	case n < 13:
 		return bus.TypeMeet
 	case n < 14:
-		return bus.Type(pick(c, []uint16{11, 12, 255, 256, 0x8004, 65535}))
+		return bus.Type(pick(c, []uint16{bus.TypeCount, bus.TypeCount + 1, 255, 256, 0x8004, 65535}))
 	}
 	return bus.Type(3 + c.Intn(bus.TypeCount-3))
 }
@@ -210,6 +211,14 @@ func (c *rng) gossip() bus.Gossip {
 	return g
 }
 
+// anyExtTypes has each extension of Redis, the first number after them, and two numbers that are far from any known one.
+var anyExtTypes = func() (all []bus.ExtType) {
+	for t := range bus.ExtType(bus.ExtCount + 1) {
+		all = append(all, t)
+	}
+	return append(all, 77, math.MaxUint16)
+}()
+
 // extension returns a valid extension of a known type, or a well-framed one with any payload.
 func (c *rng) extension() bus.Extension {
 	if c.valkey && c.oneIn(3) {
@@ -233,7 +242,7 @@ func (c *rng) extension() bus.Extension {
 		}
 		return bus.SecretExt(c.id())
 	}
-	e := bus.Extension{Unused: c.small16(), Type: pick(c, []bus.ExtType{0, 1, 2, 3, 4, 5, 77, 65535})}
+	e := bus.Extension{Unused: c.small16(), Type: pick(c, anyExtTypes)}
 	if c.valkey && !c.safe && c.oneIn(2) {
 		e.Type = pick(c, valkeyExts.Exts)
 	} else if c.valkey && c.safe && isValkeyExt(e) {
