@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/references"
 	"github.com/slotdiff/slotdiff/internal/base/suggest"
 )
 
@@ -14,7 +15,7 @@ import (
 const (
 	BaselineProduct = "redis"
 	BaselineVersion = "8.6"
-	RecordedVersion = "8.6.3"
+	RecordedVersion = references.DefaultVersion
 	BaselineImage   = BaselineProduct + ":" + RecordedVersion
 )
 
@@ -52,7 +53,7 @@ const (
 )
 
 // Products lists the real servers that slotdiff can fetch.
-func Products() []string { return []string{"redis", "valkey", "redict"} }
+func Products() []string { return references.Products() }
 
 // SpecForm is one way of writing a Spec, for help texts and errors.
 type SpecForm struct{ Form, Means string }

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/references"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -22,12 +24,18 @@ type suite struct {
 	holds map[string]string // product to version
 }
 
-// suites, newest first, as of late 2026.
-var suites = []suite{
-	{"experimental", []string{"experimental", "sid"}, map[string]string{"redis": "8.6", "valkey": "9"}},
-	{"sid", []string{"sid"}, map[string]string{"redis": "8.0", "valkey": "9", "redict": "7.3"}},
-	{"trixie", []string{"trixie"}, map[string]string{"redis": "8.0", "valkey": "8.1"}},
-	{"bookworm", []string{"bookworm"}, map[string]string{"redis": "7.0"}},
+// suites are Debian's suites, newest first.
+var suites = []suite{newSuite("experimental", "sid"), newSuite("sid"), newSuite("trixie"), newSuite("bookworm")}
+
+// newSuite returns a suite with the references that were last seen in it. An incomplete suite also needs the lists of others.
+func newSuite(name string, others ...string) suite {
+	s := suite{name: name, lists: append([]string{name}, others...), holds: map[string]string{}}
+	for _, r := range references.All() {
+		if slices.Contains(r.Debian, name) {
+			s.holds[r.Product] = cmp.Or(r.DebianVersion, r.Series())
+		}
+	}
+	return s
 }
 
 // Known lists the products and versions last seen in Debian, for help texts.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/references"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -17,20 +18,12 @@ import (
 const hashesVariable = "SLOTDIFF_REDIS_HASHES"
 
 // pins are the releases that a series stands for, so that a gate does not change when a server is patched.
-var pins = []Want{
-	{"redis", "6.2.23"},
-	{"redis", "7.0.15"},
-	{"redis", "7.2.15"},
-	{"redis", "7.4.10"},
-	{"redis", "8.0.6"},
-	{"redis", "8.2.8"},
-	{"redis", "8.4.5"},
-	Baseline,
-	{"redis", "8.8.1"},
-	{"valkey", "8.1.1"},
-	{"valkey", "9.1.2"},
-	{"redict", "7.3.6"},
-}
+var pins = func() (all []Want) {
+	for _, r := range references.All() {
+		all = append(all, Want{r.Product, r.Version})
+	}
+	return all
+}()
 
 // Pin returns the release that a version stands for. A complete version stands for itself.
 func Pin(w Want) (Want, error) {

@@ -18,7 +18,7 @@ var ErrNotShipped = errors.New("not shipped by Debian")
 // snapshotVariable names Debian as it was on an earlier day: a directory of the snapshot archive, or a copy of one.
 const snapshotVariable = "SLOTDIFF_DEBIAN_SNAPSHOT"
 
-// snapshotTime is when Debian had every release for which [InDebian] holds. It must move with [pins] and [suites].
+// snapshotTime is when Debian had every release for which [InDebian] holds. It must move with the table of package references.
 const snapshotTime = "20261227T000000Z"
 
 // absenceLasts is how long it is remembered that a release is not shipped. To find that out takes the lists of every suite, and each

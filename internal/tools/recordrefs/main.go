@@ -17,9 +17,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/app/recording"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/references"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 )
 
@@ -44,7 +44,10 @@ func record(job recording.Job, times int, only string, patterns []string) error 
 	if err = errors.Join(err, invalid); err != nil {
 		return err
 	}
-	names := witness.BuiltIn()
+	var names []string
+	for _, r := range references.WithOwnAnswers() {
+		names = append(names, r.Name())
+	}
 	if only != "" {
 		names = []string{only}
 	}
