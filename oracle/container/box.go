@@ -49,12 +49,19 @@ type box struct {
 	running bool
 	done    chan struct{} // created by start, and closed when the server has exited
 	status  string        // its exit status
-	client  *redis.Client // the only connection to an idle server; a former node no longer listens
+	client  idleClient    // the only connection to an idle server; a former node no longer listens
 	leave   func()        // releases its ports
 	exec    string        // the engine's id for a guest's process
 	outMark int           // where the output of the current node's server begins
 	// crashedBy replaces the exit status unless it is zero; see [box.finishCrash].
 	crashedBy syscall.Signal
+}
+
+// idleClient is what a box needs of a *redis.Client. With that type in a field, each importer would compile its wrappers again.
+type idleClient interface {
+	Ping(ctx context.Context) *redis.StatusCmd
+	Do(ctx context.Context, args ...any) *redis.Cmd
+	Close() error
 }
 
 // confPath is the configuration file, as the server sees it.
@@ -311,7 +318,7 @@ func (b *box) leaveIdle(ctx context.Context, prepare func() error) error {
 	b.mu.Lock()
 	b.outMark = b.out.Mark()
 	b.mu.Unlock()
-	if err := b.reexec(ctx, b.client); err != nil {
+	if err := b.reexec(ctx); err != nil {
 		return err
 	}
 	return b.left()
@@ -331,8 +338,8 @@ func (b *box) left() error {
 }
 
 // reexec makes the server re-execute itself. On success, the connection breaks without a reply.
-func (b *box) reexec(ctx context.Context, c *redis.Client) error {
-	reply, err := c.Do(ctx, "DEBUG", "CRASH-AND-RECOVER").Result()
+func (b *box) reexec(ctx context.Context) error {
+	reply, err := b.client.Do(ctx, "DEBUG", "CRASH-AND-RECOVER").Result()
 	refused, isReply := errors.AsType[redis.Error](err)
 	switch {
 	case err == nil:

@@ -109,7 +109,9 @@ func (d *Driver) learnWith(ctx context.Context) (info probe.Info, err error) {
 		port.Release()
 		return info, err
 	}
-	b.client, b.leave = probe.Client(launch.Loopback(port.Client())), port.Release
+	addr := launch.Loopback(port.Client())
+	c := probe.Client(addr)
+	b.client, b.leave = c, port.Release
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, b.remove())
@@ -125,24 +127,23 @@ func (d *Driver) learnWith(ctx context.Context) (info probe.Info, err error) {
 		}
 		return info, err
 	}
-	if err := b.awaitIdle(ctx); err != nil {
+	if err := b.awaitIdle(ctx, addr); err != nil {
 		return info, fmt.Errorf("%w\n%s", err, oracle.LogExcerpt(b.log()+b.output(ctx, "30")))
 	}
-	if info, err = probe.AskOver(ctx, b.client); err != nil {
+	if info, err = probe.AskOver(ctx, c); err != nil {
 		return info, fmt.Errorf("its server is not reachable on 127.0.0.1; the engine's host network must be this machine's: %w", err)
 	}
-	d.defaults = launch.Listed(probe.Directives(ctx, b.client))
+	d.defaults = launch.Listed(probe.Directives(ctx, c))
 	d.giveBack(b)
 	return info, nil
 }
 
 // awaitIdle waits for the first Redis to start. With a user's image, it gives up on a server that answers PING but does not log as Redis
 // does.
-func (b *box) awaitIdle(ctx context.Context) error {
+func (b *box) awaitIdle(ctx context.Context, addr netip.AddrPort) error {
 	if b.d.opt.Image == "" {
 		return b.awaitReady(ctx, 0)
 	}
-	addr := netip.MustParseAddrPort(b.client.Options().Addr)
 	if err := (launch.Wait{Addr: addr, Ended: b.doneChan()}).Await(ctx); err != nil {
 		return err
 	}

@@ -188,7 +188,7 @@ type node struct {
 	addr netip.AddrPort
 	bus  netip.AddrPort
 
-	ctl      *control // nil until prepared
+	ctl      controller // nil until prepared
 	done     chan struct{}
 	stop     chan struct{}
 	stopOnce sync.Once
@@ -208,19 +208,18 @@ func (n *node) prepare(ctx context.Context, spec oracle.NodeSpec) error {
 		return fail(err)
 	}
 	n.ctl = ctl
-	c := ctl.conn
-	if err := wipe(ctx, c); err != nil {
+	if err := ctl.wipe(ctx); err != nil {
 		return fail(err)
 	}
 	for _, d := range spec.Directives {
-		if _, known := ctl.config[d[0]]; !known {
+		if !ctl.hasDirective(d[0]) {
 			return n.d.need(oracle.CapConf, fmt.Sprintf("the server has no directive %s", d[0]))
 		}
-		if err := c.ConfigSet(ctx, d[0], d[1]).Err(); err != nil {
+		if err := ctl.setDirective(ctx, d[0], d[1]); err != nil {
 			return n.d.need(oracle.CapConf, fmt.Sprintf("CONFIG SET %s %s: %v", d[0], d[1], err))
 		}
 	}
-	n.bus = netip.AddrPortFrom(n.addr.Addr(), busPort(c.ClusterNodes(ctx).Val(), n.addr.Port()))
+	n.bus = netip.AddrPortFrom(n.addr.Addr(), busPort(ctl.clusterNodes(ctx), n.addr.Port()))
 	return nil
 }
 

@@ -16,6 +16,21 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 
+// controller is a [control] without the types of go-redis. A package that can reach redis.Client, even through a private field of ours, compiles
+// about 1,500 of its wrappers again.
+type controller interface {
+	ping(ctx context.Context) error
+	hasDirective(name string) bool
+	setDirective(ctx context.Context, name, value string) error
+	// clusterNodes returns the reply to CLUSTER NODES, or "" if the command fails.
+	clusterNodes(ctx context.Context) string
+	wipe(ctx context.Context) error
+	reset(ctx context.Context) error
+	rejoin(stop <-chan struct{})
+	giveBack(ctx context.Context, addr netip.AddrPort) error
+	close() error
+}
+
 // control is a connection that stays open while a case runs on an external server, with a copy of the settings that the case may change. A
 // case may set a password or revoke permissions, after which only an existing connection works.
 type control struct {
@@ -26,7 +41,7 @@ type control struct {
 	users  []string          // ACL LIST; nil if the server has no ACLs
 }
 
-func takeOver(ctx context.Context, addr netip.AddrPort) (*control, error) {
+func takeOver(ctx context.Context, addr netip.AddrPort) (controller, error) {
 	c := &control{tls: transport.In(ctx), client: probe.ClientOver(transport.In(ctx), addr)}
 	c.conn = c.client.Conn()
 	var err error
@@ -43,11 +58,24 @@ func refused(err error) bool {
 	return ok
 }
 
+func (c *control) ping(ctx context.Context) error { return c.conn.Ping(ctx).Err() }
+
+func (c *control) hasDirective(name string) bool {
+	_, has := c.config[name]
+	return has
+}
+
+func (c *control) setDirective(ctx context.Context, name, value string) error {
+	return c.conn.ConfigSet(ctx, name, value).Err()
+}
+
+func (c *control) clusterNodes(ctx context.Context) string { return c.conn.ClusterNodes(ctx).Val() }
+
 func (c *control) close() error { return errors.Join(c.conn.Close(), c.client.Close()) }
 
 // giveBack resets the server and closes the connection.
 func (c *control) giveBack(ctx context.Context, addr netip.AddrPort) error {
-	if c.conn.Ping(ctx).Err() != nil { // the case closed it; a new connection may still work
+	if c.ping(ctx) != nil { // the case closed it; a new connection may still work
 		_ = c.close() // it is broken
 		c.client = probe.ClientOver(c.tls, addr)
 		c.conn = c.client.Conn()
@@ -57,7 +85,7 @@ func (c *control) giveBack(ctx context.Context, addr netip.AddrPort) error {
 
 // reset restores the server. Users and directives come first, because it may reject the other commands until then.
 func (c *control) reset(ctx context.Context) error {
-	return errors.Join(c.restoreUsers(ctx), c.restoreConfig(ctx), wipe(ctx, c.conn))
+	return errors.Join(c.restoreUsers(ctx), c.restoreConfig(ctx), c.wipe(ctx))
 }
 
 // restoreUsers restores the saved ACL users.
@@ -109,7 +137,7 @@ func (c *control) restoreConfig(ctx context.Context) error {
 		if now[name] == value {
 			continue
 		}
-		if err := c.conn.ConfigSet(ctx, name, value).Err(); err != nil {
+		if err := c.setDirective(ctx, name, value); err != nil {
 			errs = append(errs, fmt.Errorf("CONFIG SET %s: %w", name, err))
 		}
 	}
@@ -117,23 +145,23 @@ func (c *control) restoreConfig(ctx context.Context) error {
 }
 
 // wipe empties a server and, if it has CLUSTER RESET, makes it a single-node cluster that is as close to new as a running server can be.
-func wipe(ctx context.Context, c *redis.Conn) error {
+func (c *control) wipe(ctx context.Context) error {
 	// A replica rejects a flush, and a master with keys rejects a reset.
-	if err := flush(ctx, c); err != nil && !refused(err) {
+	if err := flush(ctx, c.conn); err != nil && !refused(err) {
 		return err
 	}
-	if err := c.Do(ctx, "CLUSTER", "RESET", "HARD").Err(); err != nil && (!refused(err) || !lacksCommand.MatchString(err.Error())) {
+	if err := c.conn.Do(ctx, "CLUSTER", "RESET", "HARD").Err(); err != nil && (!refused(err) || !lacksCommand.MatchString(err.Error())) {
 		return fmt.Errorf("CLUSTER RESET HARD: %w", err)
 	}
-	if err := flush(ctx, c); err != nil {
+	if err := flush(ctx, c.conn); err != nil {
 		return err
 	}
 	// The rest makes the server look new; errors from servers that lack the commands are ignored. Changing the announced address makes
 	// Redis forget the one that it learned from its peers, and RESETSTAT clears its packet counters.
-	announced := c.ConfigGet(ctx, "cluster-announce-ip").Val()["cluster-announce-ip"]
-	c.ConfigSet(ctx, "cluster-announce-ip", "127.0.0.1")
-	c.ConfigSet(ctx, "cluster-announce-ip", announced)
-	c.ConfigResetStat(ctx)
+	announced := c.conn.ConfigGet(ctx, "cluster-announce-ip").Val()["cluster-announce-ip"]
+	c.conn.ConfigSet(ctx, "cluster-announce-ip", "127.0.0.1")
+	c.conn.ConfigSet(ctx, "cluster-announce-ip", announced)
+	c.conn.ConfigResetStat(ctx)
 	return nil
 }
 

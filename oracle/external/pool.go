@@ -24,7 +24,7 @@ type Pool struct {
 // pooled is a server that was started without directives.
 type pooled struct {
 	oracle.Node
-	ctl *control
+	ctl controller
 }
 
 // NewPool returns an empty pool of d's servers.
@@ -42,7 +42,7 @@ func (p *Pool) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, er
 	}
 	n := &loan{pooled: s, pool: p, spec: spec, stop: make(chan struct{})}
 	for _, d := range spec.Directives {
-		if s.ctl.conn.ConfigSet(ctx, d[0], d[1]).Err() != nil {
+		if s.ctl.setDirective(ctx, d[0], d[1]) != nil {
 			if err := n.Stop(); err != nil {
 				return nil, err
 			}
@@ -78,7 +78,7 @@ func (p *Pool) take(ctx context.Context, name string) (s *pooled, used bool, err
 func (p *Pool) put(s *pooled) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	if len(p.idle) < maxIdle && s.ctl.conn.Ping(ctx).Err() == nil && s.ctl.reset(ctx) == nil {
+	if len(p.idle) < maxIdle && s.ctl.ping(ctx) == nil && s.ctl.reset(ctx) == nil {
 		select {
 		case p.idle <- s:
 			return nil

@@ -33,12 +33,13 @@ type client struct {
 	asked  int             // the node last asked for the slot map
 }
 
-func (w *Workload) newClient(id int) *client {
+// newClient and connect are no methods of Workload, because each package that can reach redis.Client from a type compiles its wrappers again.
+func newClient(w *Workload, id int) *client {
 	return &client{w: w, id: id, conns: make([]*redis.Client, len(w.cfg.Nodes)), owners: map[uint16]int{}, asked: id}
 }
 
 // connect returns a client whose connections belong to ctx. go-redis dials with a context of its own, on a goroutine that its caller waits for.
-func (w *Workload) connect(ctx context.Context, node int) *redis.Client {
+func connect(ctx context.Context, w *Workload, node int) *redis.Client {
 	patience := replyTimeout
 	if clock.Of(ctx).IsVirtual() { // a timer in real time must not fire there
 		patience = clock.Forever
@@ -70,7 +71,7 @@ func forCommand(ctx context.Context) context.Context {
 
 func (c *client) conn(ctx context.Context, node int) *redis.Client {
 	if c.conns[node] == nil {
-		c.conns[node] = c.w.connect(ctx, node)
+		c.conns[node] = connect(ctx, c.w, node)
 	}
 	return c.conns[node]
 }

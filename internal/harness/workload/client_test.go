@@ -28,7 +28,7 @@ func start(t *testing.T, answers map[string]string) (oracle.Node, Node) {
 func increment(t *testing.T, wait bool, nodes ...Node) history.Op {
 	t.Helper()
 	w := New(Config{Nodes: nodes, Replicas: 2, Now: func() time.Duration { return 0 }})
-	c := w.newClient(0)
+	c := newClient(w, 0)
 	defer c.close()
 	c.owners[slot.Of([]byte("k"))] = 0
 	c.run(t.Context(), w.newOp(history.Incr, "k"), wait)

@@ -33,7 +33,7 @@ func (w *Workload) subscribe(ctx context.Context) {
 
 // listen records a node's messages until the connection or ctx ends.
 func (w *Workload) listen(ctx context.Context, node int) {
-	conn := w.connect(ctx, node)
+	conn := connect(ctx, w, node)
 	defer conn.Close()
 	sub := conn.Subscribe(forCommand(ctx), channel)
 	defer sub.Close()
@@ -65,7 +65,7 @@ func (w *Workload) TryPublish(ctx context.Context) (node int) {
 	w.subs.probes = append(w.subs.probes, op.Values[0])
 	w.mu.Unlock()
 	if node >= 0 {
-		c := w.newClient(clients)
+		c := newClient(w, clients)
 		defer c.close()
 		c.run(ctx, op, false)
 	}

@@ -128,7 +128,7 @@ const TTL = 24 * time.Hour
 // Preload writes keys of every type that are never changed again, and returns those that the server took. expiring says for some of them
 // whether it also took an expiry.
 func (w *Workload) Preload(ctx context.Context) (keys Ledger, expiring map[string]bool) {
-	c := w.newClient(0)
+	c := newClient(w, 0)
 	defer c.close()
 	keys, expiring = Ledger{}, map[string]bool{}
 	for i, tag := range w.tags {
@@ -164,7 +164,7 @@ func (w *Workload) Start(ctx context.Context) {
 	tick := cmp.Or(w.cfg.Pause, pause) / 2
 	for id := range clients {
 		w.wg.Go(ctx, func() {
-			c := w.newClient(id)
+			c := newClient(w, id)
 			defer c.close()
 			random := rand.New(rand.NewPCG(w.cfg.Seed, uint64(w.round*clients+id)))
 			for clock.Sleep(running, clock.Of(ctx).UntilTick(tick)+tick*time.Duration(random.IntN(3))) {
@@ -188,7 +188,7 @@ func (w *Workload) Visit(ctx context.Context, node int) {
 	}
 	for i, tag := range w.tags {
 		w.wg.Go(ctx, func() {
-			c := w.newClient(clients)
+			c := newClient(w, clients)
 			defer c.close()
 			c.owners[w.cfg.Slots[i]] = node
 			c.run(ctx, w.newOp(history.Push, w.key(tag, "list")), false)
@@ -268,7 +268,7 @@ func (w *Workload) Stop() {
 
 // TryWrites writes once to every slot. It returns the first operation that fails, or nil.
 func (w *Workload) TryWrites(ctx context.Context) *history.Op {
-	c := w.newClient(clients)
+	c := newClient(w, clients)
 	defer c.close()
 	for _, tag := range w.tags {
 		if op := c.run(ctx, w.newOp(history.Incr, w.key(tag, "counter")), false); op.Outcome != history.OK {
