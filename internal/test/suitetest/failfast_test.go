@@ -1,6 +1,6 @@
 //go:build slow
 
-package suite_test
+package suitetest
 
 import (
 	"slices"
