@@ -1,0 +1,105 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+)
+
+const name = "keys/get_of_a_missing_key"
+
+var (
+	since   = fmt.Sprintf("since: %d\n", known.LatestFormat)
+	written = "# The point.\n\nscenario: FR-P2C-007-E003\nanchors: A03\nclass: edge\nsource: redis 8.6 t_string.c:getCommand\n" + since +
+		"\nnode a\n----\n\na GET k\n----\n"
+)
+
+// fake returns an adder whose directory has the case with this text, unless the text is empty. Commands that contain failing fail.
+func fake(t *testing.T, text, failing string) (a adder, ran *[]string) {
+	ran = new([]string)
+	a = adder{dir: t.TempDir(), out: io.Discard, goCommand: func(args []string) error {
+		command := strings.Join(args, " ")
+		*ran = append(*ran, command)
+		if failing != "" && strings.Contains(command, failing) {
+			return errors.New("exit status 1")
+		}
+		return nil
+	}}
+	if text != "" {
+		file := filepath.Join(a.dir, name+".case")
+		if err := create(file); err != nil {
+			t.Fatal(err)
+		}
+		setuptest.Write(t, file, text)
+	}
+	return a, ran
+}
+
+func wantError(t *testing.T, err error, want string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
+	}
+}
+
+func TestMissingCaseIsCreatedAndMustBeFilledIn(t *testing.T) {
+	a, ran := fake(t, "", "")
+	if err := a.add(name, "record"); err != nil {
+		t.Fatal(err)
+	}
+	wantError(t, a.add(name, "record"), "get_of_a_missing_key.case:1: replace FILL-IN")
+	if len(*ran) > 0 {
+		t.Errorf("ran %q", *ran)
+	}
+}
+
+func TestBadInputRunsNothing(t *testing.T) {
+	for _, row := range []struct{ name, from, text, want string }{
+		{"../outside", "record", "", "want AREA/WHAT"},
+		{"keys/Get", "record", "", "want AREA/WHAT"},
+		{name, "recrod", written, "want one of record, control"},
+		{name, "record", strings.Replace(written, "# The point.\n\n", "", 1), "state the case's point"},
+		{name, "record", strings.Replace(written, "class: edge\n", "", 1), "the header needs"},
+		{name, "record", strings.Replace(written, since, "", 1), "a new case needs \"since"},
+	} {
+		a, ran := fake(t, row.text, "")
+		wantError(t, a.add(row.name, row.from), row.want)
+		if len(*ran) > 0 {
+			t.Errorf("%s: ran %q", row.want, *ran)
+		}
+	}
+}
+
+func TestFailedStepStopsAndCanBeResumed(t *testing.T) {
+	a, ran := fake(t, written, "--tls")
+	err := a.add(name, "record")
+	wantError(t, err, `add "needs: plaintext"`)
+	wantError(t, err, "just add-case "+name+" -from tls")
+	if first, last := (*ran)[0], (*ran)[len(*ran)-1]; first != "run ./cmd/slotdiff record "+name || !strings.HasSuffix(last, "--tls") {
+		t.Errorf("ran %q, want the steps from record to tls", *ran)
+	}
+
+	a, ran = fake(t, strings.Replace(written, since, since+"needs: plaintext\n", 1), "--tls")
+	if err := a.add(name, "tls"); err != nil {
+		t.Fatal(err)
+	}
+	if (*ran)[0] != "run ./cmd/slotdiff run "+name || !slices.Contains(*ran, "generate ./...") {
+		t.Errorf("ran %q, want the steps after tls", *ran)
+	}
+}
+
+func TestContributingNamesEveryStep(t *testing.T) {
+	guide := string(setuptest.Read(t, "../../../CONTRIBUTING.md"))
+	for _, s := range steps {
+		if !strings.Contains(guide, "`"+s.name+"`") {
+			t.Errorf("CONTRIBUTING.md does not name the step %s", s.name)
+		}
+	}
+}

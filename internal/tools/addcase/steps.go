@@ -1,0 +1,67 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// step is one command that a new case must pass.
+type step struct {
+	name string
+	// command has the arguments of go. NAME stands for the case.
+	command string
+	// remedy says what to do if the command fails.
+	remedy string
+	// unless is the need that exempts a case from the step, or empty.
+	unless string
+}
+
+const (
+	slotdiff     = "run ./cmd/slotdiff "
+	makeReliable = `see "Make a case reliable" in CONTRIBUTING.md`
+)
+
+var steps = []step{
+	{name: "record", command: slotdiff + "record NAME", remedy: "if a value varies, hide it with a named mask (harness/mask)"},
+	{name: "control", command: slotdiff + "control NAME --times 10", remedy: makeReliable},
+	{name: "lag", command: slotdiff + "control NAME --times 10 --lag 1s", remedy: makeReliable},
+	{name: "tls", command: slotdiff + "control NAME --times 10 --tls", remedy: `if the case holds only without TLS, add "needs: plaintext"`, unless: "plaintext"},
+	{name: "node", command: slotdiff + "run NAME", remedy: "if the bundled node differs from Redis, fix the node"},
+	{name: "no-bus", command: slotdiff + "run NAME --without bus,nodes-conf", remedy: `if the case only works with puppets, add "needs: bus"`, unless: "bus"},
+	{name: "references", command: "run ./internal/tools/recordrefs NAME", remedy: "if a reference cannot be fetched, slotdiff oracle get says why"},
+	{name: "waits", command: "run ./internal/tools/recordwaits NAME", remedy: "it needs Redis 8.6, and slotdiff oracle get auto says why there is none"},
+	{name: "generate", command: "generate ./...", remedy: "fix what the generator reports"},
+	{
+		name: "check", command: "test ./internal/test/repotest -run ^(TestCases|TestEveryCaseHasAnswers|TestBugsShowWhereTheTableSays)$",
+		remedy: "do what the test says",
+	},
+}
+
+// stepsFrom returns the step with a name and all later ones.
+func stepsFrom(name string) ([]step, error) {
+	var names []string
+	for i, s := range steps {
+		if s.name == name {
+			return steps[i:], nil
+		}
+		names = append(names, s.name)
+	}
+	return nil, fmt.Errorf("-from %s: want one of %s", name, strings.Join(names, ", "))
+}
+
+// do runs one step for a case.
+func (a adder) do(s step, name string, c *scenario.Case) error {
+	if slices.Contains(c.Header.Needs, s.unless) {
+		fmt.Fprintf(a.out, "== %s: left out, because the case needs %s\n", s.name, s.unless)
+		return nil
+	}
+	command := strings.ReplaceAll(s.command, "NAME", name)
+	fmt.Fprintf(a.out, "== %s: go %s\n", s.name, command)
+	if err := a.goCommand(strings.Fields(command)); err != nil {
+		return fmt.Errorf("step %s failed (%w); %s\nIf you change the case, start again. Otherwise resume: just add-case %[4]s -from %[1]s", s.name, err, s.remedy, name)
+	}
+	return nil
+}
