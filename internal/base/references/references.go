@@ -3,6 +3,7 @@
 package references
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -51,6 +52,12 @@ func Products() (names []string) {
 		names = append(names, r.Product)
 	}
 	return slices.Compact(names)
+}
+
+// CompareSeries orders references by the numbers of their series, whatever their products are.
+func CompareSeries(a, b Reference) int {
+	byNumber := func(x, y string) int { return cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y)) }
+	return slices.CompareFunc(strings.Split(a.Series(), "."), strings.Split(b.Series(), "."), byNumber)
 }
 
 func (r Reference) isDefault() bool { return r.Product == "redis" && r.Version == DefaultVersion }
