@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/confirm"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -71,8 +72,8 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	if err != nil {
 		return nil, err
 	}
-	needsNoRun := c.settled() || c.onBoth() && t.reference != refkind.OtherBuild
-	if needsNoRun && c.Result == nil { // unless two builds are compared, one hit on the reference excuses the target
+	needsNoRun := c.settled() || c.onBoth() && t.planFor(confirm.NewCase, classOfKind(c.Kind)).SharedRunSettles
+	if needsNoRun && c.Result == nil {
 		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original})
 	}
 	res, causes, alone, missed := t.reproduce(ctx, original, c)
@@ -114,9 +115,7 @@ func (t *Triage) standsFor(n named, c Candidate) bool {
 	return reasonToAccept(t.opts.Baseline, n.parts) == "" || slices.ContainsFunc(n.parts, func(p verdict.Cause) bool { return strings.HasPrefix(p.Key, c.Key) })
 }
 
-// reproduce runs a case until it fails: at most Times times, or as often as two builds need to call a difference rare. A suspected failure of
-// the oracle is tried on the oracle alone first, because an earlier difference would end a run of both sides. If no run fails, missed is
-// their trial. res is nil if ctx ended first.
+// reproduce runs a case until it fails, at most as often as its plan says. If no run fails, missed is their trial. res is nil if ctx ended first.
 func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candidate) (
 	res *verdict.Result, causes []named, alone bool, missed judge.Trial,
 ) {
@@ -126,17 +125,12 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 			return res, causes, false, missed
 		}
 	}
-	ofOracle, policy := c.Kind.OfOracle(), judge.Retrying(t.opts.Times)
-	switch {
-	case t.reference == refkind.OtherBuild && ofOracle: // one run may name it, and only the target's answer counts
-		policy = judge.Retrying(1)
-	case t.reference == refkind.OtherBuild && c.Kind == Divergence:
-		policy = judge.ComparingRates(1)
+	plan := t.planFor(confirm.NewCase, classOfKind(c.Kind))
+	if plan.Reruns == confirm.ReferenceThenBoth && c.Undefined { // a difference would not count
+		plan.Reruns = confirm.Reference
 	}
 	for _, alone := range []bool{true, false} {
-		onlyOracleMatters := ofOracle && (c.Undefined || t.reference == refkind.OtherBuild)
-		skipsMode := alone && !ofOracle || !alone && onlyOracleMatters
-		if skipsMode {
+		if alone && plan.Reruns == confirm.Both || !alone && plan.Reruns == confirm.Reference {
 			continue
 		}
 		var mu sync.Mutex
@@ -149,10 +143,10 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 			}
 			return subject.Run{Hit: shown != nil}, reference
 		}
-		in := reruns{input: runFunc(rerun), together: true}.forJudge()
+		in := reruns{input: runFunc(rerun), plan: plan}.forJudge()
 		in.Settled = func() bool { return causes != nil }
 		sought := finding{cause: named{Cause: cause.Cause{Kind: c.Kind, Core: c.Note}}}
-		if missed = t.try(ctx, &sought, in, judge.Observation{Class: judge.Difference}, policy); causes != nil {
+		if missed = t.try(ctx, &sought, in, judge.Observation{Class: judge.Difference}, plan.Policy(t.opts.Times)); causes != nil {
 			return res, causes, alone, judge.Trial{}
 		}
 		if missed.OutOfTime {

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/confirm"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -57,8 +58,16 @@ func (t *Triage) confirmCase(ctx context.Context, f finding, end, seen bool) fin
 	f.end = end
 	c := &caseSampler{caseInput: caseInput{t, &f}, asks: seen && t.asksReference(&f)}
 	c.failsTogether.Store(failureAmong(f.runCauses, true).signature == f.cause.signature)
-	comparesRates := c.asks || seen && f.cause.fault == nil
-	in := reruns{input: runFunc(c.sample), together: true, controls: c.asks || c.compares()}.forJudge()
+	switch {
+	case c.asks:
+		c.plan = t.planFor(confirm.Case, classOfFailure(f.cause.Kind))
+	case seen && f.cause.fault == nil:
+		c.plan = t.planFor(confirm.Case, confirm.Difference)
+	default:
+		c.plan = t.planFor(confirm.RuledCase, classOfKind(f.cause.Kind))
+	}
+	c.plan.Controls = c.plan.Controls && (c.asks || c.compares()) // in a case for the target alone, the reference has no answer to give
+	in := reruns{input: runFunc(c.sample), plan: c.plan}.forJudge()
 	o := judge.Observation{Class: f.class(), Exact: mask.Slack(runner.Describe(f.reduced, lastStep(f.reduced))) > 0}
 	switch {
 	case c.asks:
@@ -68,11 +77,7 @@ func (t *Triage) confirmCase(ctx context.Context, f finding, end, seen bool) fin
 		o.Seen.Hit = true
 	}
 	out := f
-	policy := judge.InRounds(t.opts.Times)
-	if comparesRates {
-		policy = judge.PolicyFor(t.reference, t.opts.Times)
-	}
-	trial := t.try(ctx, &out, in, o, policy)
+	trial := t.try(ctx, &out, in, o, c.plan.Policy(t.opts.Times))
 	if hit := c.lastHit.Load(); hit != nil {
 		out.result, out.cause = hit.result, hit.cause
 	}
@@ -89,6 +94,7 @@ func (t *Triage) confirmCase(ctx context.Context, f finding, end, seen bool) fin
 // caseSampler makes the runs of one trial.
 type caseSampler struct {
 	caseInput
+	plan confirm.Plan
 	// asks is set if the question is whether the reference has the target's failure. A sample then has failures instead of answers.
 	asks bool
 	// failsTogether is set once the reference has had the failure in a run of both sides, and soloRuns counts its extra runs until then.
@@ -111,7 +117,7 @@ func (s *caseSampler) sample(ctx context.Context, r subject.Request) (target, re
 	if r.Target && shownIn(reference).Failure == s.finding.cause.signature {
 		s.failsTogether.Store(true)
 	}
-	if r.Target && s.triage.reference == refkind.OtherBuild && s.needsSoloRun(target, reference) {
+	if r.Target && s.plan.SoloRuns && s.needsSoloRun(target, reference) {
 		reference = s.triage.onReference(ctx, s.finding, int(s.soloRuns.Add(1))-1)
 	}
 	return target, reference
@@ -250,8 +256,9 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 		return failureAmong(causes, false).asRun(alone, alone), reference
 	}
 	seen := sampleOf(failureAmong(f.runCauses, false).asRun(f.original, alone), f.cause.asRun(f.original, alone))
-	in := reruns{input: runFunc(onTarget), controls: true, ofReference: true}.forJudge()
-	trial := t.try(ctx, f, in, judge.Observation{Class: judge.Fatal, OfReference: true, Reduced: t.reference == refkind.OtherBuild, Seen: seen}, judge.Retrying(0))
+	o := judge.Observation{Class: judge.Fatal, OfReference: true, Reduced: t.reference == refkind.OtherBuild, Seen: seen}
+	plan := t.planFor(confirm.Case, confirm.OfReference)
+	trial := t.try(ctx, f, reruns{input: runFunc(onTarget), plan: plan, ofReference: true}.forJudge(), o, plan.Policy(t.opts.Times))
 	switch f.ruled = trial.Outcome(); {
 	case trial.Shared > 0 && trial.Controls == 0: // the target's cause in that run is filed too
 		f.survival = f.runCauses[len(f.runCauses)-1].Key()
@@ -287,7 +294,7 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 		return t.askTarget(ctx, f)
 	case t.asksReference(f):
 		*f = t.confirmCase(ctx, *f, true, true)
-	case t.reference != refkind.OtherBuild && t.hasOccurred(f): // so far it has only had the reruns that a difference gets
+	case t.planFor(confirm.NewCase, classOfKind(f.cause.Kind)).RechecksMissed && t.hasOccurred(f): // so far it has only had the reruns that a difference gets
 		*f = t.confirmCase(ctx, *f, true, false)
 	}
 	return nil

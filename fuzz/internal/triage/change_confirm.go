@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/harness/confirm"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -144,6 +145,7 @@ func (j *changeJob) confirm(ctx context.Context, in answers.Input, found []answe
 func (j *changeJob) tryRace(ctx context.Context, in answers.Input, d answers.Difference, seed int) []confirmed {
 	var referenceVaries atomic.Bool
 	var runs atomic.Int32
+	plan := confirm.Situation{Input: confirm.ChangedAnswer, Reference: j.reference, Clock: confirm.Virtual, Class: confirm.Difference}.Plan()
 	trial := judge.Try(ctx, judge.Input{
 		Parallel: resources.CPUs(), Settled: referenceVaries.Load,
 		Rerun: func(ctx context.Context) judge.Sample {
@@ -157,7 +159,7 @@ func (j *changeJob) tryRace(ctx context.Context, in answers.Input, d answers.Dif
 			}
 			return judge.Sample{Hit: left[0].Hits() > 0}
 		},
-	}, judge.Observation{Place: d.About, Class: judge.Difference, Seen: judge.Sample{Hit: true}}, judge.ComparingRates(j.opts.Times))
+	}, judge.Observation{Place: d.About, Class: judge.Difference, Seen: judge.Sample{Hit: true}}, plan.Policy(j.opts.Times))
 	if trial.Ruling != judge.Confirmed || referenceVaries.Load() {
 		j.changes.vainTrials++
 		return nil

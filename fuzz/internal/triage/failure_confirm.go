@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/confirm"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -109,12 +110,12 @@ func (j *job) deservesTrial(ctx context.Context, p *proof, other *subject.Failur
 }
 
 // needsReruns reports whether reruns could change the outcome of a failure.
-func (j *job) needsReruns(f *subject.Failure) bool {
+func (j *job) needsReruns(f *subject.Failure, plan confirm.Plan) bool {
 	switch {
-	case j.format.Simulated, j.isOnlyListed(f), f.OtherSide.Find(f.Signature) != nil && j.reference != refkind.OtherBuild:
+	case !plan.NeedsRuns(), j.isOnlyListed(f), plan.SharedRunSettles && f.OtherSide.Find(f.Signature) != nil:
 		return false
 	case f.Cause.Kind.OfOracle():
-		return j.reference != refkind.OtherBuild && f.Row == ""
+		return f.Row == ""
 	case f.Cause.Kind == cause.Invariant && j.opts.Baseline != nil && !isSeparable(f):
 		return j.opts.Baseline.Listed(verdict.Cause{Key: cause.Stable(f.Cause.Key())}) == ""
 	}
@@ -125,16 +126,16 @@ func (j *job) needsReruns(f *subject.Failure) bool {
 // differ.
 func (j *job) confirm(ctx context.Context, f *subject.Failure, reduced bool) proof {
 	s, o := &sampler{job: j, seen: f}, j.observationOf(f, reduced)
-	p := proof{began: time.Now(), asSeen: !j.needsReruns(f)}
-	switch {
-	case p.asSeen:
+	plan := j.situationOf(f).Plan()
+	p := proof{began: time.Now(), asSeen: !j.needsReruns(f, plan)}
+	if p.asSeen {
 		p.trial = judge.AsSeen(o)
-	case f.Input.Virtual() && j.sidesRace() && o.Class == judge.Difference: // under one seed, either side may be unlucky in every run
-		p.trial = s.try(ctx, o, true)
-	case f.Input.Virtual() && j.format.Reference.IsLive():
-		p.trial, p.trials = s.tryExact(ctx, o)
-	default:
-		p.trial = s.try(ctx, o, false)
+	} else {
+		p.trial = s.try(ctx, o, plan)
+		if plan.RatesInDoubt && leavesDoubt(p.trial) {
+			p.trials = p.trial.Saved()
+			p.trial = s.compareRates(ctx, o, p.trial)
+		}
 	}
 	p.trial = j.asFiled(p.trial)
 	p.failure, p.trials = cmp.Or(s.last.Load(), f), append(p.trials, p.trial.Saved()...)
@@ -199,54 +200,41 @@ type sampler struct {
 	referenceRan atomic.Bool
 }
 
-// forJudge completes the plan of a trial.
-func (s *sampler) forJudge(r reruns) judge.Input {
-	r.input, r.mayEndEarly = runFunc(s.sample), true
-	in := r.forJudge()
+// try has the judge rule on the runs that a plan asks for.
+func (s *sampler) try(ctx context.Context, o judge.Observation, plan confirm.Plan) judge.Trial {
+	in := reruns{input: runFunc(s.sample), plan: plan, mayEndEarly: true}.forJudge()
 	in.Parallel, in.Slow = cmp.Or(s.format.Reruns, s.opts.Times), s.format.Waits
 	if !s.seen.Cause.Kind.OfOracle() {
 		in.Register, in.Name = s.format.Register, s.seen.Input.Name()
 	}
-	return in
-}
-
-// try compares rates. With reseed, each rerun has another seed.
-func (s *sampler) try(ctx context.Context, o judge.Observation, reseed bool) judge.Trial {
-	policy := judge.PolicyFor(s.reference, s.opts.Times)
-	policy.Sights = policy.Sequential && !s.sidesRace()
-	if s.isProvedByOneHit() {
+	policy := plan.Policy(s.opts.Times)
+	if plan.OneHitIfLong && s.seen.Input.Steps() > subject.FewSteps && !s.format.Given { // a given input is not reduced
 		policy.Round = 1
 	}
-	both := policy.Sequential || s.sidesRace()
-	in := s.forJudge(reruns{together: both, controls: !both && s.format.Reference.IsLive(), reseeds: reseed})
 	if isProbablyOld(s.seen) { // a server with many bugs always has such a trial, so the search cannot wait for them
 		return judge.Try(ctx, in, o, policy)
 	}
 	return tryUrgently(ctx, in, o, policy)
 }
 
-// isProvedByOneHit reports whether further reruns of a long input would only repeat the first. Its reduction gets a trial of its own.
-func (s *sampler) isProvedByOneHit() bool {
-	in := s.seen.Input
-	return in.Virtual() && in.Steps() > subject.FewSteps && !s.format.Reference.IsLive() && !s.format.Given && classOf(s.seen) != judge.Difference
-}
-
-// tryExact is for an input that repeats exactly, and so needs no rates. Under the same seed, the other build may miss a race that both have, so the
-// reference gets other seeds too. Only if that leaves a doubt are the rates of two builds compared.
-func (s *sampler) tryExact(ctx context.Context, o judge.Observation) (_ judge.Trial, earlier outcome.Trials) {
-	in := s.forJudge(reruns{controls: true})
-	policy := judge.InRounds(s.opts.Times)
-	policy.Thorough = true
-	t := judge.Try(ctx, in, o, policy)
+// leavesDoubt reports whether a trial in virtual time has shown neither that a failure is new, nor that the reference has it under the same seed.
+func leavesDoubt(t judge.Trial) bool {
 	survives := t.OfOtherSide() == "" && !slices.ContainsFunc(t.Table.Controls, func(c judge.Sample) bool { return c.Reference.Unfinished })
 	isNew := t.Hits > 0 && t.Hits == t.Runs && survives && !t.OutOfTime
-	if isOld := t.Shared > 0 && t.Controls == 1; isNew || isOld || s.reference != refkind.OtherBuild {
-		return t, nil
+	isOld := t.Shared > 0 && t.Controls == 1
+	return !isNew && !isOld
+}
+
+// compareRates follows a trial that leaves a doubt with the plan for real time. If the reference has failed under another seed, each rerun
+// gets its own seed.
+func (s *sampler) compareRates(ctx context.Context, o judge.Observation, first judge.Trial) judge.Trial {
+	situation := s.situationOf(s.seen)
+	situation.Clock = confirm.Real
+	plan := situation.Plan()
+	if first.Shared > 0 {
+		o.Seen.Reference, plan.Reseeds = o.Seen.Target, true
 	}
-	if t.Shared > 0 {
-		o.Seen.Reference = o.Seen.Target
-	}
-	return s.try(ctx, o, t.Shared > 0), t.Saved()
+	return s.try(ctx, o, plan)
 }
 
 // sample runs the input, and keeps of each side's run only what bears on the failure.

@@ -13,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file is the path of every [subject.Input] from its failure to its group: screen, prove, reduce and file.
@@ -63,14 +62,6 @@ func (t *Triage) newJob(search context.Context, format subject.Format, origin Ca
 		j.rules = traceRules{j}
 	}
 	return j
-}
-
-// inputReference returns the kind of reference that a trace or a schedule can run on. The simulator has none, whatever its campaign has.
-func (j *job) inputReference() refkind.Kind {
-	if !j.format.Reference.IsLive() {
-		return j.format.Reference
-	}
-	return refkind.OfLive(j.reference == refkind.OtherBuild)
 }
 
 // sidesRace reports whether each of two sides may hit a race that the other misses on the same input, because that does not fix its timing.

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/internal/harness/confirm"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -15,12 +16,9 @@ import (
 // reruns says how a trial repeats an input.
 type reruns struct {
 	input subject.Repeatable
-	// together is set if each rerun has both sides. Otherwise it has only the target.
-	together bool
-	// controls is set if the side that is not accused can run alone. That is the reference, unless ofReference is set.
-	controls, ofReference bool
-	// reseeds gives each rerun another seed.
-	reseeds bool
+	plan  confirm.Plan
+	// ofReference is set if the reference is accused, so that the controls run on the target.
+	ofReference bool
 	// mayEndEarly is set if a run can end before the place of the failure. It is then no evidence that its side survives.
 	mayEndEarly bool
 }
@@ -29,13 +27,13 @@ type reruns struct {
 func (r reruns) forJudge() (in judge.Input) {
 	var seeds atomic.Int32
 	in.Rerun = func(ctx context.Context) judge.Sample {
-		request := subject.Request{Target: true, Reference: r.together}
-		if r.reseeds {
+		request := subject.Request{Target: true, Reference: r.plan.Reruns == confirm.Both}
+		if r.plan.Reseeds {
 			request.Reseed = int(seeds.Add(1))
 		}
 		return r.sample(ctx, request)
 	}
-	if r.controls {
+	if r.plan.Controls {
 		in.Control = func(ctx context.Context, n int, unstable bool) judge.Sample {
 			return r.sample(ctx, subject.Request{Target: r.ofReference, Reference: !r.ofReference, Reseed: n, Unstable: unstable})
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/internal/harness/confirm"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -52,9 +53,9 @@ type Stream struct {
 }
 
 // try runs a trial as a task of the queue. Trials with the same key, unless it is empty, run one at a time.
-func (s Stream) try(ctx context.Context, key string, in judge.Input, o judge.Observation, p judge.Policy) (trial judge.Trial) {
+func (s Stream) try(ctx context.Context, key string, in judge.Input, o judge.Observation, plan confirm.Plan) (trial judge.Trial) {
 	o.Place = s.Place
-	sourceIn(ctx).runOnEngine(key, func() { trial = tryUrgently(ctx, in, o, p) })
+	sourceIn(ctx).runOnEngine(key, func() { trial = tryUrgently(ctx, in, o, plan.Policy(DefaultTimes)) })
 	return trial
 }
 
@@ -75,8 +76,8 @@ type StreamFailure struct {
 // ExamineFailure confirms a failure, and has it shrunk unless it is inherited. reduced says whether the shrunk stream replaces the original.
 // The answer is nil if the reference has yet to be asked, which then happens with the candidate's case.
 func (s Stream) ExamineFailure(ctx context.Context, r register.Register, f StreamFailure) (answer *Answer, reduced bool) {
-	if s.Reference.IsLive() && f.needsTrial() {
-		answer = s.tryFailure(ctx, r, f)
+	if plan := s.planFor(confirm.Packets, classOfFailure(f.Kind)); plan.NeedsRuns() && f.needsTrial() {
+		answer = s.tryFailure(ctx, r, f, plan)
 	}
 	if answer.IsInherited() {
 		return answer, false
@@ -101,23 +102,19 @@ func (f StreamFailure) needsTrial() bool {
 }
 
 // tryFailure sends the stream to both sides. It returns nil if the trial is inconclusive.
-func (s Stream) tryFailure(ctx context.Context, r register.Register, f StreamFailure) *Answer {
-	in := reruns{input: s.Input, together: s.Reference == refkind.OtherBuild, controls: true}.forJudge()
+func (s Stream) tryFailure(ctx context.Context, r register.Register, f StreamFailure, plan confirm.Plan) *Answer {
+	in := reruns{input: s.Input, plan: plan}.forJudge()
 	in.Register = r
-	policy := judge.PolicyFor(s.Reference, DefaultTimes)
-	if f.Kind == TargetHang { // each rerun would take seconds
-		policy = judge.Retrying(0)
-	}
 	seen := judge.Sample{Target: judge.Shown{Failure: f.Signature}, Reference: judge.Shown{Unfinished: !f.Compared}}
 	if f.OnBoth {
 		seen.Reference = seen.Target
 	}
 	var key string
-	if policy.Sequential { // a race takes dozens of reruns, each of which waits for a cron tick
+	if plan.Test == confirm.Rates { // a race takes dozens of reruns, each of which waits for a cron tick
 		in.Parallel = DefaultTimes
 		key = "stream " + f.Signature.Place() // trials that share their servers would all end late
 	}
-	trial := s.try(ctx, key, in, judge.Observation{Class: judge.Fatal, Duty: judge.Survive, Seen: seen, Fuzzed: true}, policy)
+	trial := s.try(ctx, key, in, judge.Observation{Class: judge.Fatal, Duty: judge.Survive, Seen: seen, Fuzzed: true}, plan)
 	if trial.Outcome() == outcome.Unasked || trial.Ruling == judge.Unconfirmed {
 		return nil
 	}
@@ -136,11 +133,12 @@ func SeenOnBoth(own cause.Cause) *Answer {
 // ExamineDifference returns nil unless the reference gives the target's answer too. vanished is set if a complete trial has ruled the difference
 // rare, and no rerun has shown it. parallel is how many runs may go on at once.
 func (s Stream) ExamineDifference(ctx context.Context, target, reference []string, parallel int) (_ *Answer, vanished bool) {
-	in := reruns{input: s.Input, together: true, controls: true}.forJudge()
+	plan := s.planFor(confirm.Packets, confirm.Difference)
+	in := reruns{input: s.Input, plan: plan}.forJudge()
 	in.Parallel = parallel
 	seen := sampleOf(subject.Run{Answer: target, Hit: true}, subject.Run{Answer: reference})
 	o := judge.Observation{Class: judge.Difference, Seen: seen, Exact: true}
-	trial := s.try(ctx, "", in, o, judge.PolicyFor(s.Reference, DefaultTimes))
+	trial := s.try(ctx, "", in, o, plan)
 	if trial.Ruling == judge.Noise {
 		return &Answer{Varies: true, Trials: trial.Saved()}, false
 	}
@@ -168,7 +166,7 @@ type StreamReplies struct {
 // ExamineReplies has a stream of commands shrunk, unless the reference stalls on it too. It returns nil unless the replays show that the
 // reference varies, or crashes as the target did. knownBug says that the stream is only to be counted as a hit of the reference's bug.
 func (s Stream) ExamineReplies(ctx context.Context, r StreamReplies) (_ *Answer, knownBug bool) {
-	if r.QuickStall && s.referenceStalls(ctx, true) {
+	if r.QuickStall && s.referenceStalls(ctx, confirm.BlockedCommands) {
 		return &Answer{Varies: true}, false
 	}
 	target, reference := r.Shrink()
@@ -179,7 +177,7 @@ func (s Stream) ExamineReplies(ctx context.Context, r StreamReplies) (_ *Answer,
 		return nil, true
 	case r.ReferenceSilent && target.Complete: // the reference has answered, or the target has stalled too
 		return &Answer{Varies: true}, false
-	case r.TargetSilent && (referenceFailed || s.referenceStalls(ctx, false)):
+	case r.TargetSilent && (referenceFailed || s.referenceStalls(ctx, confirm.Commands)):
 		return &Answer{Varies: true}, false
 	case r.TargetCrashed && referenceFailed:
 		return &Answer{OnBoth: true}, false
@@ -187,15 +185,9 @@ func (s Stream) ExamineReplies(ctx context.Context, r StreamReplies) (_ *Answer,
 	return nil, false
 }
 
-// referenceStalls reports whether the reference leaves a command of the stream unanswered, as the target did. Its budget counts replays, so that a
-// busy machine gets the same answer. If they are quick, they continue until it is unlikely that only the target stalled by chance.
-func (s Stream) referenceStalls(ctx context.Context, quick bool) bool {
-	const quickReplays, slowReplays = 32, 8
-	policy := judge.Retrying(slowReplays)
-	if quick {
-		policy = judge.ComparingRates(1)
-		policy.Limit = quickReplays
-	}
+// referenceStalls reports whether the reference leaves a command of the stream unanswered, as the target did.
+func (s Stream) referenceStalls(ctx context.Context, input confirm.Input) bool {
+	plan := s.planFor(input, confirm.Hang)
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	replay := func(ctx context.Context, r subject.Request) (target, reference subject.Run) {
@@ -206,5 +198,5 @@ func (s Stream) referenceStalls(ctx context.Context, quick bool) bool {
 		return target, reference
 	}
 	o := judge.Observation{Class: judge.Broken, Seen: judge.Sample{Target: judge.Shown{Failure: subject.NoReply}}}
-	return s.try(ctx, "", reruns{input: runFunc(replay), together: true}.forJudge(), o, policy).Ruling == judge.Inherited
+	return s.try(ctx, "", reruns{input: runFunc(replay), plan: plan}.forJudge(), o, plan).Ruling == judge.Inherited
 }

@@ -1,7 +1,8 @@
 // Package triage turns what engines have seen into findings. It has package judge confirm a candidate on fresh servers, reduces its input, matches it
 // with the known bugs, and saves it with a replay command. The input is a case (case.go), or a trace or a schedule (failure.go).
 // All take one path (job.go), give the judge its runs in one way (rerun.go), and are filed in one way (save.go). Only the answers that two builds
-// give to a trace are triaged apart (change.go), because one episode may have many changes.
+// give to a trace are triaged apart (change.go), because one episode may have many changes. The table of package confirm says who reruns an
+// input, how often, and what confirms its failure (situation.go).
 //
 // An engine reports whatever looks wrong, whether or not it reproduces, unless a mask or the baseline excuses it. Candidates of one kind whose notes
 // are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should say what was sent and
@@ -30,6 +31,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/confirm"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -149,7 +151,7 @@ type Options struct {
 }
 
 // DefaultTimes is how often a reduced case is run to confirm it.
-const DefaultTimes = 3
+const DefaultTimes = confirm.UsualRound
 
 // Triage collects candidates into groups. It is safe for concurrent use.
 type Triage struct {

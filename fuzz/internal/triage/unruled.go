@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/confirm"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -36,15 +37,15 @@ const noEpisode = -1
 // Close submits to the judge the target's failures that no finding covers: those in probes, between episodes and at a server's exit, and those that
 // came up while something else was confirmed or reduced. It also files the faults of the code that slotdiff shares with the bundled node. No call of Add may be running.
 func (t *Triage) Close() error {
-	builds := judge.Builds{Target: t.opts.Target, Kind: t.reference}
-	if CanAsk(t.opts.Oracle, t.opts.Target) {
+	builds, plan := judge.Builds{Target: t.opts.Target, Kind: t.reference}, t.planFor(confirm.Stray, confirm.Failure)
+	if plan.Reruns == confirm.Both && CanAsk(t.opts.Oracle, t.opts.Target) {
 		builds.Reference = t.opts.Oracle
 	}
 	var errs []error
 	for rows := t.register.Unruled(); rows != nil; rows = t.register.Unruled() { // a trial may bring up more
 		row := rows[0]
 		if t.needsTrial(row) {
-			errs = append(errs, t.saveRow(row, judge.TryRow(t.running, builds, row)))
+			errs = append(errs, t.saveRow(row, judge.TryRow(t.running, builds, row, plan.Policy(t.opts.Times))))
 		}
 		t.register.Close(row)
 	}

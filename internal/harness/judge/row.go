@@ -19,7 +19,7 @@ type Builds struct {
 }
 
 // TryRow rules on a row of the register that no engine has brought to trial, such as a crash in a probe or at a server's exit.
-func TryRow(ctx context.Context, b Builds, row register.Row) Trial {
+func TryRow(ctx context.Context, b Builds, row register.Row, p Policy) Trial {
 	r, want := register.Of(b.Reference, b.Target), row.Signature
 	o := Observation{Place: row.Input.Name, Class: Fatal, Duty: Survive, Seen: Sample{Target: Shown{Failure: want}}}
 	o.Reduced = b.Kind == refkind.OtherBuild
@@ -43,7 +43,6 @@ func TryRow(ctx context.Context, b Builds, row register.Row) Trial {
 		s.Reference.Failure = Counterpart(want, ours, theirs)
 		return s
 	}
-	p := PolicyFor(b.Kind, roundSize)
 	if row.Input.Name == "" { // only a failure that needs no input can reproduce, and it does so at once
 		p.Limit = laterRound
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // Ruling is the judge's decision.
@@ -60,14 +59,6 @@ func InRounds(round int) Policy { return Policy{Round: round, Limit: authorityRo
 // ComparingRates is the policy of the sequential test, which begins with one round of reruns on both sides.
 func ComparingRates(round int) Policy {
 	return Policy{Sequential: true, Round: round, Limit: maxReruns}
-}
-
-// PolicyFor returns the usual policy for a kind of reference.
-func PolicyFor(reference refkind.Kind, round int) Policy {
-	if reference == refkind.OtherBuild {
-		return ComparingRates(round)
-	}
-	return InRounds(round)
 }
 
 // Request is the samples that a ruling still needs. It is zero if the ruling is final.

@@ -1,4 +1,5 @@
 // Command gendocs generates the pages in docs/generated from the registries that they describe, and a pointer for each page that has moved.
+// It also writes the table of triage's policy into docs/dev/judge.md.
 // With -run it first runs the cases on the servers of docs/generated/servers.md: all of them, or those named as arguments.
 package main
 
@@ -58,6 +59,9 @@ func main() {
 	}
 	if err := pinRecipes(*source); err != nil {
 		fail("ci", err)
+	}
+	if err := insertPolicy(*source); err != nil {
+		fail(judgePage, err)
 	}
 	for name, write := range pages {
 		b := bytes.NewBufferString(generated)

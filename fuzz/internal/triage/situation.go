@@ -1,0 +1,68 @@
+package triage
+
+import (
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/internal/harness/confirm"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+)
+
+// This file finds the row of a failure in the table of package confirm, which says how the failure is confirmed.
+
+// planFor returns the plan for a case or a stray failure. Those run in real time, on the campaign's own drivers.
+func (t *Triage) planFor(in confirm.Input, class confirm.Class) confirm.Plan {
+	return confirm.Situation{Input: in, Reference: t.reference, Class: class}.Plan()
+}
+
+// planFor returns the plan for what a stream has shown.
+func (s Stream) planFor(in confirm.Input, class confirm.Class) confirm.Plan {
+	return confirm.Situation{Input: in, Reference: s.Reference, Class: class}.Plan()
+}
+
+// situationOf describes the failure of a trace or a schedule.
+func (j *job) situationOf(f *subject.Failure) confirm.Situation {
+	s := confirm.Situation{Input: confirm.Trace, Reference: j.inputReference(), Class: classOfFailure(f.Cause.Kind)}
+	switch {
+	case j.format.Simulated:
+		s.Input = confirm.Simulation
+	case j.format.LooseTiming:
+		s.Input = confirm.Schedule
+	}
+	if f.Input.Virtual() {
+		s.Clock = confirm.Virtual
+	}
+	switch {
+	case f.Cause.Kind.OfOracle():
+		s.Class = confirm.OfReference
+	case classOf(f) == judge.Difference:
+		s.Class = confirm.Difference
+	}
+	return s
+}
+
+// inputReference returns the kind of reference that a trace or a schedule can run on. The simulator has none, whatever its campaign has.
+func (j *job) inputReference() refkind.Kind {
+	if !j.format.Reference.IsLive() {
+		return j.format.Reference
+	}
+	return refkind.OfLive(j.reference == refkind.OtherBuild)
+}
+
+// classOfKind returns the class of a cause in a case.
+func classOfKind(k Kind) confirm.Class {
+	switch {
+	case k.OfOracle():
+		return confirm.OfReference
+	case k == Divergence:
+		return confirm.Difference
+	}
+	return classOfFailure(k)
+}
+
+// classOfFailure returns the class of a cause that is known to be a failure of the target.
+func classOfFailure(k Kind) confirm.Class {
+	if k == TargetHang {
+		return confirm.Hang
+	}
+	return confirm.Failure
+}

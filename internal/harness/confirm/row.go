@@ -1,0 +1,36 @@
+package confirm
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+)
+
+// Row has the plan for each combination of its values. A nil list stands for all values.
+type Row struct {
+	Inputs     []Input
+	References []refkind.Kind
+	Clocks     []Clock
+	Classes    []Class
+	Plan       Plan
+}
+
+func (r Row) covers(s Situation) bool {
+	return allows(r.Inputs, s.Input) && allows(r.References, s.Reference) && allows(r.Clocks, s.Clock) && allows(r.Classes, s.Class)
+}
+
+func allows[T comparable](values []T, v T) bool { return values == nil || slices.Contains(values, v) }
+
+// Rows returns the table. The caller must not change it.
+func Rows() []Row { return table }
+
+// Plan returns the plan in the situation's row.
+func (s Situation) Plan() Plan {
+	for _, r := range table {
+		if r.covers(s) {
+			return r.Plan
+		}
+	}
+	panic(fmt.Sprintf("confirm: the table has no row for %+v", s))
+}

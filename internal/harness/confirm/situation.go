@@ -1,0 +1,71 @@
+// Package confirm is the policy of triage, as one table (table.go). For a [Situation], it has the [Plan] that says who reruns an input, how often,
+// and what confirms its failure. docs/dev/judge.md shows the table.
+//
+// The package runs nothing and rules on nothing. Triage makes the runs of a plan, and package judge applies its test.
+//
+// Invariant: every situation has exactly one row.
+package confirm
+
+import "github.com/slotdiff/slotdiff/internal/harness/refkind"
+
+// Situation is all that the policy depends on.
+type Situation struct {
+	Input     Input
+	Reference refkind.Kind
+	Clock     Clock
+	Class     Class
+}
+
+// Input says what is rerun. It decides what a run costs, and whether a run repeats its timing.
+type Input int
+
+// The inputs. A candidate's case is a NewCase first, then a Case, and a RuledCase after its reduction.
+const (
+	NewCase         Input = iota // a case that has not failed yet, because the engine has seen the failure in its own run
+	Case                         // a case that has failed, and the question is which side is to blame
+	RuledCase                    // a case of which the only question is whether it reproduces a failure
+	Packets                      // a stream of packets, on the engine's own servers
+	Commands                     // a stream of commands of which the target has left one unanswered
+	BlockedCommands              // the same behind a blocking command, where the stall shows within a second
+	Trace                        // an input of the swarm, which fixes the timing of its steps
+	Schedule                     // an input of fuzz cluster, which does not fix its timing
+	Simulation                   // a schedule in the simulator, which is deterministic
+	ChangedAnswer                // a trace to which two builds give different answers under some seeds only
+	Stray                        // the input of a failure that no engine has reported, such as a crash in a probe
+	inputs                       // counts them
+)
+
+func (in Input) String() string {
+	return [...]string{
+		NewCase: "new case", Case: "case", RuledCase: "ruled case", Packets: "packets", Commands: "commands", BlockedCommands: "blocked commands",
+		Trace: "trace", Schedule: "schedule", Simulation: "simulation", ChangedAnswer: "changed answer", Stray: "stray",
+	}[in]
+}
+
+// Clock is the time in which an input runs.
+type Clock int
+
+// The clocks.
+const (
+	Real    Clock = iota
+	Virtual       // a run repeats exactly, and another seed exercises other races
+	clocks        // counts them
+)
+
+func (c Clock) String() string { return [...]string{Real: "real", Virtual: "virtual"}[c] }
+
+// Class says what an input has shown.
+type Class int
+
+// The classes.
+const (
+	Failure     Class = iota // the target has crashed, or broken a check that no timing excuses
+	Hang                     // the target has stopped answering
+	Difference               // an answer differs, or a check has failed that healthy servers fail now and then
+	OfReference              // the reference has crashed, hung or corrupted its memory
+	classes                  // counts them
+)
+
+func (c Class) String() string {
+	return [...]string{Failure: "failure", Hang: "hang", Difference: "difference", OfReference: "reference's failure"}[c]
+}
