@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/commands"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/app/servers"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -38,7 +39,7 @@ var benchmarks = []benchmark{
 }
 
 func benchCommand() *cobra.Command {
-	var s session
+	var named servers.Flags
 	rounds := 3
 	check := false
 	var names []string
@@ -53,31 +54,31 @@ func benchCommand() *cobra.Command {
 			strings.Join(names, " ") + ". To measure the bundled node, use bench node.",
 		Example: "slotdiff bench commands",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s.stdout, s.stderr = safetext.Writer{W: cmd.OutOrStdout()}, cmd.ErrOrStderr()
 			for _, a := range args {
 				if !slices.Contains(names, a) {
 					return fmt.Errorf("bench: unknown benchmark %q; want one of: %s", a, strings.Join(names, " "))
 				}
 			}
-			return bench(cmd.Context(), &s, args, rounds, check)
+			return bench(cmd, named, args, rounds, check)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&s.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&s.target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
+	f.StringVar(&named.Oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
+	f.StringVar(&named.Target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
 	f.IntVar(&rounds, "rounds", rounds, "number of rounds; the median is reported")
 	f.BoolVar(&check, "check", false, "fail if a goal is missed")
 	cmd.AddCommand(benchNodeCommand())
 	return cmd
 }
 
-func bench(ctx context.Context, s *session, names []string, rounds int, check bool) (err error) {
-	sd, err := s.openLive(ctx)
+func bench(cmd *cobra.Command, named servers.Flags, names []string, rounds int, check bool) (err error) {
+	ctx, stdout := cmd.Context(), safetext.Writer{W: cmd.OutOrStdout()}
+	sd, err := named.OpenLive(ctx, cmd.ErrOrStderr())
 	if err != nil {
 		return fmt.Errorf("bench: %w", err)
 	}
 	defer func() { err = errors.Join(err, sd.Close()) }()
-	fmt.Fprintln(s.stdout, sd.Details())
+	fmt.Fprintln(stdout, sd.Details())
 	missed := false
 	for _, b := range benchmarks {
 		if len(names) > 0 && !slices.Contains(names, b.name) {
@@ -87,7 +88,7 @@ func bench(ctx context.Context, s *session, names []string, rounds int, check bo
 		if err != nil {
 			return fmt.Errorf("bench %s: %w", b.name, err)
 		}
-		missed = printReadings(s.stdout, b, got) || missed
+		missed = printReadings(stdout, b, got) || missed
 	}
 	return failIf(missed && check, nil)
 }

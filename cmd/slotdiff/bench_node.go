@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"time"
@@ -9,12 +8,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/load"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/app/nodebench"
+	"github.com/slotdiff/slotdiff/internal/app/servers"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 func benchNodeCommand() *cobra.Command {
-	var s session
+	var named servers.Flags
 	asJSON := false
 	b := nodebench.Options{Clients: 50, Rounds: 5, Keys: 500_000, Pipelines: []int{1, 16, 64}, Time: 500 * time.Millisecond}
 	for _, c := range load.Commands {
@@ -29,13 +30,12 @@ slows both servers in a round.`,
 		Example: "slotdiff bench node --only GET,SET --pipeline 1,16",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s.stdout, s.stderr = safetext.Writer{W: cmd.OutOrStdout()}, cmd.ErrOrStderr()
-			return prefixed("bench node", benchNode(cmd.Context(), &s, b, asJSON))
+			return exit.Prefixed("bench node", benchNode(cmd, named, b, asJSON))
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&s.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&s.target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
+	f.StringVar(&named.Oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
+	f.StringVar(&named.Target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
 	f.IntVar(&b.Clients, "clients", b.Clients, "connections")
 	f.IntSliceVar(&b.Pipelines, "pipeline", b.Pipelines, "pipeline depths to measure")
 	f.StringSliceVar(&b.Commands, "only", b.Commands, "commands to measure")
@@ -49,11 +49,12 @@ slows both servers in a round.`,
 	return cmd
 }
 
-func benchNode(ctx context.Context, s *session, b nodebench.Options, asJSON bool) (err error) {
+func benchNode(cmd *cobra.Command, named servers.Flags, b nodebench.Options, asJSON bool) (err error) {
+	ctx, stdout := cmd.Context(), safetext.Writer{W: cmd.OutOrStdout()}
 	if err := b.Check(); err != nil {
 		return err
 	}
-	opened, err := s.openLive(ctx)
+	opened, err := named.OpenLive(ctx, cmd.ErrOrStderr())
 	if err != nil {
 		return err
 	}
@@ -63,7 +64,7 @@ func benchNode(ctx context.Context, s *session, b nodebench.Options, asJSON bool
 	case err != nil:
 		return err
 	case asJSON:
-		return printJSON(s.stdout, figures)
+		return printJSON(stdout, figures)
 	}
-	return figures.WriteText(s.stdout)
+	return figures.WriteText(stdout)
 }

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -70,14 +69,5 @@ func TestReplaySpeaksOfTheFindingItself(t *testing.T) {
 	code, out := w.tool(t, "replay", "old.trace", "--times", "1", "--oracle", "none", "--target", redisWith(t, "", ""))
 	if before, _, _ := strings.Cut(out, "a replica differs"); code != 1 || !strings.Contains(before, "the finding does not reproduce in 1 runs: signal 11 in f") {
 		t.Errorf("exit code %d\n%s", code, out)
-	}
-}
-
-func TestCommitIsTheOneThatTheServerReports(t *testing.T) {
-	for reported, want := range map[string]string{"0a1b2c3d": "0a1b2c3d", "00000000": ""} {
-		d := faketest.New(map[string]string{"INFO SERVER": "$25\r\nredis_git_sha1:" + reported + "\r\n\r\n"})
-		if got := commitOf(t.Context(), d, defaultTarget); got != want {
-			t.Errorf("%s: got %q", reported, got)
-		}
 	}
 }

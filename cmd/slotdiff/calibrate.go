@@ -13,8 +13,9 @@ import (
 	"github.com/spf13/pflag"
 
 	registry "github.com/slotdiff/slotdiff/harness/calibrate"
-	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/calibrate"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
@@ -86,7 +87,7 @@ func (c *calibration) command(use, short, example, long string) *cobra.Command {
 			if c.asJSON {
 				c.stdout, c.Progress = cmd.OutOrStdout(), io.Discard
 			}
-			return prefixed("calibrate", c.run(cmd.Context(), args))
+			return exit.Prefixed("calibrate", c.run(cmd.Context(), args))
 		},
 	}
 	f := cmd.Flags()
@@ -110,7 +111,7 @@ func (c *calibration) relayFlags(f *pflag.FlagSet) {
 }
 
 func (c *calibration) run(ctx context.Context, patterns []string) error {
-	shard, err := parseShard(c.shard)
+	shard, err := selection.ParseShard(c.shard)
 	if err != nil {
 		return err
 	}
@@ -129,7 +130,7 @@ func (c *calibration) run(ctx context.Context, patterns []string) error {
 	if !c.relay && !fileutil.InCheckout() {
 		return errors.New("no checkout of slotdiff here; run it in the directory that contains go.mod, because it builds the node from source")
 	}
-	if c.Cases, err = unmixedCases(c.cases); err != nil {
+	if c.Cases, err = selection.Unmixed(c.cases); err != nil {
 		return err
 	}
 	c.Named = len(c.cases) > 0
@@ -191,7 +192,7 @@ func (c *calibration) print(result any, asText func(io.Writer) error) error {
 // failIf returns err, or if that is nil and something was missed, exit code 1.
 func failIf(missed bool, err error) error {
 	if err == nil && missed {
-		return &exitError{code: verdict.ExitDivergence}
+		return exit.Failed(nil)
 	}
 	return err
 }
@@ -229,7 +230,7 @@ func (c *calibration) runBaseline(ctx context.Context, faults []registry.Fault) 
 	}
 	switch err = errors.Join(err, c.print(h, h.WriteText)); {
 	case h.TooMany():
-		return &exitError{verdict.ExitDivergence, err}
+		return exit.Failed(err)
 	case h.Differing == 0:
 		return errors.Join(errors.New("nothing was measured: no case differed, so the generated baseline is empty; select more with --cases"), err)
 	case h.Caught == 0:

@@ -11,6 +11,7 @@ import (
 
 	registry "github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/internal/app/calibrate"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 )
 
 func calibrateFuzzCommand() *cobra.Command {
@@ -22,8 +23,8 @@ faults found against processor time, and exits with 1 if any were missed.
 
 The sets tuning, held-out and data-loss have faults that no case catches. The default is tuning.`)
 	f := cmd.Flags()
-	f.StringSliceVar(&o.Fuzzers, "fuzzers", fuzzerOrder, "`names` of the fuzzers to run")
-	f.DurationVar(&o.Duration, "max-time", combinedDuration, "time for a fault, which the fuzzers share equally")
+	f.StringSliceVar(&o.Fuzzers, "fuzzers", fuzzing.Order, "`names` of the fuzzers to run")
+	f.DurationVar(&o.Duration, "max-time", fuzzing.CombinedDuration, "time for a fault, which the fuzzers share equally")
 	seedFlag(f, &o.Seed)
 	f.StringVar(&o.Oracle, "oracle", "process", "the reference server; a path in it must be absolute")
 	f.StringVar(&o.Program, "program", "", "measure the slotdiff in this `file`, such as an earlier release")
@@ -33,8 +34,8 @@ The sets tuning, held-out and data-loss have faults that no case catches. The de
 
 func (c *calibration) runFuzzers(ctx context.Context, faults []registry.Fault) error {
 	o := c.fuzzing
-	if len(o.Fuzzers) == 0 || slices.ContainsFunc(o.Fuzzers, func(name string) bool { return !slices.Contains(fuzzerOrder, name) }) {
-		return fmt.Errorf("--fuzzers %s: want some of %s", strings.Join(o.Fuzzers, ","), strings.Join(fuzzerOrder, ", "))
+	if len(o.Fuzzers) == 0 || slices.ContainsFunc(o.Fuzzers, func(name string) bool { return !slices.Contains(fuzzing.Order, name) }) {
+		return fmt.Errorf("--fuzzers %s: want some of %s", strings.Join(o.Fuzzers, ","), strings.Join(fuzzing.Order, ", "))
 	}
 	if o.Duration <= 0 {
 		return fmt.Errorf("--max-time %s: want a positive time", o.Duration)

@@ -1,9 +1,6 @@
 package main
 
 import (
-	"errors"
-	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,42 +15,6 @@ import (
 const patternHelp = `A pattern is the name of a case, a glob (redirect/*), or a .case file on disk. It can
 also be an id that slotdiff coverage lists: a test scenario (E003), a required behavior (contract
 row B03), or a place in Redis's source (anchor A03). The default is all cases.`
-
-// selectCases returns the cases that the patterns match. An error in the file of any of them is an error.
-func selectCases(patterns []string) ([]*scenario.Case, error) {
-	list, invalid, err := validCases(patterns, scenario.MixesListed)
-	if err = errors.Join(err, invalid); err != nil {
-		return nil, err
-	}
-	return list, nil
-}
-
-// unmixedCases is selectCases without the cases that need a live Redis as a member of the cluster.
-func unmixedCases(patterns []string) ([]*scenario.Case, error) {
-	list, err := selectCases(patterns)
-	return slices.DeleteFunc(list, func(c *scenario.Case) bool { return c.Mix != nil }), err
-}
-
-// validCases is [catalog.Select], with the opt-in profiles that a pattern names.
-func validCases(patterns []string, mixes scenario.Mixes) (list []*scenario.Case, invalid, err error) {
-	optIn, err := optInCases(patterns)
-	if err != nil {
-		return nil, nil, err
-	}
-	return catalog.Select(patterns, mixes, optIn...)
-}
-
-// withInvalid adds the errors of case files that were left out to the outcome of the other cases.
-func withInvalid(outcome, invalid error) error {
-	if invalid == nil || wasRerun(outcome) {
-		return outcome
-	}
-	code := exitCode(outcome)
-	if e, ok := errors.AsType[*exitError](outcome); ok {
-		outcome = e.err
-	}
-	return exitWith(code, errors.Join(outcome, fmt.Errorf("these cases were left out because their files have errors:\n%w", invalid)))
-}
 
 // completeCases offers the names of cases to the shell.
 func completeCases(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {

@@ -8,8 +8,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/calibrate"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
 )
 
 func coverageCommand() *cobra.Command {
@@ -35,7 +36,7 @@ code the cases really run.`,
 			if commands {
 				return writeCommands(cmd.OutOrStdout(), asJSON)
 			}
-			list, err := selectCases(nil)
+			list, err := selection.Cases(nil)
 			if err != nil {
 				return err
 			}
@@ -61,7 +62,7 @@ code the cases really run.`,
 				err = m.WriteText(cmd.OutOrStdout(), verbose)
 			}
 			if missing := m.Uncovered(); err == nil && check && len(missing) > 0 {
-				return &exitError{verdict.ExitDivergence, fmt.Errorf("coverage: nothing exercises %s", strings.Join(missing, ", "))}
+				return exit.Failed(fmt.Errorf("coverage: nothing exercises %s", strings.Join(missing, ", ")))
 			}
 			return err
 		},

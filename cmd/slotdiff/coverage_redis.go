@@ -12,19 +12,27 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/app/rediscov"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
+	"github.com/slotdiff/slotdiff/internal/app/running"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
+	"github.com/slotdiff/slotdiff/internal/app/servers"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
 
 // redisCoverage holds the flags of coverage redis.
 type redisCoverage struct {
-	suite                                   suiteOptions
+	suite                                   running.Options
 	dir                                     string
 	add, reportOnly, asJSON, verbose, check bool
 }
 
 func coverageRedisCommand() *cobra.Command {
-	c := redisCoverage{suite: suiteOptions{target: defaultTarget, seed: 1, format: "text", out: evidence.DefaultDir}}
-	c.suite.gate.Mode = runner.Strict
+	c := redisCoverage{suite: running.Options{
+		Servers: servers.Flags{Target: defaultTarget}, Rules: gate.Options{Mode: runner.Strict}, Seed: 1,
+		Output: reporting.Options{Dir: evidence.DefaultDir, Format: "text"},
+	}}
 	cmd := &cobra.Command{
 		Use:   "redis [PATTERN...]",
 		Short: "Measure how much of Redis's cluster code the cases run",
@@ -50,9 +58,9 @@ The exit code is that of the run.
 	jsonFlag(f, &c.asJSON)
 	f.BoolVarP(&c.verbose, "verbose", "v", false, "list the lines and branches that did not run")
 	f.BoolVar(&c.check, "check", false, "exit with 1 if a function that an anchor names did not run")
-	f.IntVar(&c.suite.parallel, "parallel", 0, "cases to run in parallel; 0 picks a number")
-	f.StringVar(&c.suite.shard, "shard", "", "run shard `i/n` of the selected cases; combine them with --add")
-	c.suite.gate.retryFlags(f)
+	f.IntVar(&c.suite.Parallel, "parallel", 0, "cases to run in parallel; 0 picks a number")
+	f.StringVar(&c.suite.Shard, "shard", "", "run shard `i/n` of the selected cases; combine them with --add")
+	retryFlags(f, &c.suite.Rules)
 	return cmd
 }
 
@@ -69,7 +77,7 @@ func (c *redisCoverage) run(cmd *cobra.Command, patterns []string) error {
 	var outcome error
 	if !c.reportOnly {
 		// Differences do not make the counters wrong; a run that did not finish does.
-		if outcome = c.runCases(cmd, dir, patterns); exitCode(outcome) == verdict.ExitUsage || wasRerun(outcome) {
+		if outcome = c.runCases(cmd, dir, patterns); exit.Code(outcome) == verdict.ExitUsage || exit.IsOfRerun(outcome) {
 			return outcome
 		}
 	}
@@ -81,16 +89,19 @@ func (c *redisCoverage) run(cmd *cobra.Command, patterns []string) error {
 
 // runCases prints the run on standard error, which leaves standard output to the report.
 func (c *redisCoverage) runCases(cmd *cobra.Command, dir rediscov.Dir, patterns []string) error {
-	cases, err := selectCases(patterns)
+	cases, err := selection.Cases(patterns)
 	if err != nil {
 		return err
 	}
-	c.suite.oracle = "process:" + dir.Server()
-	if err := c.suite.check(); err != nil {
+	c.suite.Servers.Oracle = "process:" + dir.Server()
+	if err := c.suite.Check(); err != nil {
+		return err
+	}
+	if err := c.suite.Output.Prepare(); err != nil { // before the build, which takes minutes
 		return err
 	}
 	if !c.add {
-		build, err := rediscov.Build(cmd.Context(), lineWriter(cmd.ErrOrStderr()))
+		build, err := rediscov.Build(cmd.Context(), reporting.Lines(cmd.ErrOrStderr()))
 		if err != nil {
 			return err
 		}
@@ -98,9 +109,9 @@ func (c *redisCoverage) runCases(cmd *cobra.Command, dir rediscov.Dir, patterns 
 			return fmt.Errorf("--dir: %w", err)
 		}
 	}
-	s := newSession(cmd, c.suite)
-	s.command, s.stdout = "run", s.stderr
-	return s.run(cmd.Context(), c.suite.ofShard(cases))
+	o := invokedAs(cmd, c.suite)
+	o.Command, o.Output.Stdout = "run", o.Output.Stderr
+	return running.Run(cmd.Context(), o, running.Request{Given: &running.Given{Cases: cases}})
 }
 
 func (c *redisCoverage) report(ctx context.Context, w io.Writer, dir rediscov.Dir) error {
@@ -114,7 +125,7 @@ func (c *redisCoverage) report(ctx context.Context, w io.Writer, dir rediscov.Di
 		err = r.WriteText(w, c.verbose)
 	}
 	if idle := r.IdleAnchorFunctions(); err == nil && c.check && len(idle) > 0 {
-		return &exitError{verdict.ExitDivergence, fmt.Errorf("these functions never ran: %s", strings.Join(idle, ", "))}
+		return exit.Failed(fmt.Errorf("these functions never ran: %s", strings.Join(idle, ", ")))
 	}
 	return err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/app/traffic"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
@@ -51,7 +52,7 @@ the output. It does not hide keys, values or addresses.`,
 			if printer.ShowedPassword {
 				cmd.PrintErrln("warning: the output contains passwords; use --redact before you share it")
 			}
-			return prefixed("decode "+args[0], err)
+			return exit.Prefixed("decode "+args[0], err)
 		},
 	}
 	cmd.Flags().StringSliceVar(&printer.Nodes, "node", nil, "show only the traffic of these `nodes`: id prefix, IP address, port or IP:PORT")

@@ -11,6 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/app/doctor"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
@@ -19,7 +21,7 @@ import (
 
 func doctorCommand() *cobra.Command {
 	var target string
-	var flags gateFlags
+	var flags gate.Options
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Find out what the target supports, and what to run next",
@@ -31,20 +33,20 @@ as addr:, and deletes its data.`,
 		Example: `slotdiff doctor --target "cmd:./my-server --port {port}"`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if err := flags.check(); err != nil {
+			if err := flags.Check(); err != nil {
 				return err
 			}
-			say := lineWriter(cmd.ErrOrStderr())
+			say := reporting.Lines(cmd.ErrOrStderr())
 			progress := doctor.NewProgress(say)
 			defer progress.Stop()
 			ctx, stop := slowdown.Watch(progress.Watching(cmd.Context()))
 			defer stop()
 			progress.Stage("starting and probing the target")
-			cases, _, err := validCases(nil, scenario.MixesListed)
+			cases, _, err := selection.Valid(nil, scenario.MixesListed)
 			if err != nil {
 				return err
 			}
-			rules, err := gate.New(flags.Options)
+			rules, err := gate.New(flags)
 			if err != nil {
 				return err
 			}
@@ -54,7 +56,7 @@ as addr:, and deletes its data.`,
 			}
 			defer func() { err = errors.Join(err, s.Close()) }()
 			run := func(more ...string) string {
-				words := append([]string{"run", "--target", target}, flags.featureWords()...)
+				words := append([]string{"run", "--target", target}, flags.FeatureWords()...)
 				return evidence.CommandLine(slices.Concat(words, transport.Flags(cmd.Context()), more)...)
 			}
 			cfg := runner.Config{Target: s.Target, Probed: s.Probed, Pace: s.Pace}
@@ -62,6 +64,6 @@ as addr:, and deletes its data.`,
 		},
 	}
 	cmd.Flags().StringVar(&target, "target", defaultTarget, "the server under test")
-	flags.featureFlags(cmd.Flags())
+	featureFlags(cmd.Flags(), &flags)
 	return cmd
 }

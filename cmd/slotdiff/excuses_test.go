@@ -13,6 +13,7 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
+	"github.com/slotdiff/slotdiff/internal/app/selection"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/portion"
@@ -58,7 +59,7 @@ var (
 // withOnly returns the command of a shard that sends one unsafe case and no packet.
 func withOnly(name string) string {
 	const episodes = 1000
-	cases, _ := unsafeProfile() // without them, the scene has no command
+	cases, _ := selection.Unsafe() // without them, the scene has no command
 	for n := range uint64(episodes) {
 		if own := portion.Of(cases, n, episodes); own != nil && own[0].Name() == name {
 			return fmt.Sprintf("run cluster/keyslot --without bus --bus-episodes %d --shard %d/%[1]d", episodes, n+1)

@@ -14,6 +14,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
+	"github.com/slotdiff/slotdiff/internal/app/running"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/flawed"
@@ -165,11 +167,11 @@ func TestWhichRunsHaveTheSwarm(t *testing.T) {
 		{"2/4", "--swarm-time 30s", true, true, "0 from 0, 0s"},
 		{"", "--swarm-time 0", true, true, "0 from 0, 0s"},
 	} {
-		var p fuzzPhases
-		fl, o := pflag.NewFlagSet("run", pflag.ContinueOnError), suiteOptions{}
-		p.flag(fl)
-		o.gate.New, o.shard = tc.two, tc.shard
-		err := errors.Join(fl.Parse(strings.Fields(tc.flags)), p.choose(fl, &o, tc.allCases))
+		var p fuzzphase.Plans
+		fl, o := pflag.NewFlagSet("run", pflag.ContinueOnError), running.Options{}
+		episodeFlags(fl, &p)
+		o.Rules.New, o.Shard = tc.two, tc.shard
+		err := errors.Join(fl.Parse(strings.Fields(tc.flags)), chooseEpisodes(fl, &p, o, tc.allCases))
 		if got := fmt.Sprintf("%d from %d, %v", p.Swarm.Share(), p.Swarm.First(), p.Swarm.Duration); err != nil || got != tc.want {
 			t.Errorf("%+v: %s, %v", tc, got, err)
 		}

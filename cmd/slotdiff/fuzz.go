@@ -2,29 +2,15 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"slices"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 )
 
-// fuzzerOrder has the fuzzers that slotdiff fuzz runs in turns. Those that find most in a short time come first, because a short campaign
-// leaves out the last.
-var fuzzerOrder = []string{"swarm", "commands", "bus", "cases", "sweep", "cluster"}
-
-// errNoReference ends a fuzzer that cannot run with --oracle none.
-const errNoReference = campaign.UnsuitedError("it needs a reference")
-
-// combinedDuration applies to slotdiff fuzz without --max-time or --execs.
-const combinedDuration = 5 * time.Minute
-
 func fuzzCommand() *cobra.Command {
-	var f campaignFlags
+	var opt fuzzing.Options
 	var engines []string
 	cmd := &cobra.Command{
 		Use:   "fuzz",
@@ -44,12 +30,18 @@ See docs/reference/fuzzing.md.`,
 			if otherFlag(cmd) == "" {
 				return cmd.Help()
 			}
-			return f.runInTurns(cmd, engines)
+			return fuzzing.RunInTurns(cmd.Context(), campaignOf(cmd, opt), fuzzing.Turns{
+				Names: engines, Named: cmd.Flags().Changed("fuzzers"),
+				Describe: func(name string) fuzzing.Fuzzer { return fuzzers[name]().use.Fuzzer },
+				Run: func(ctx context.Context, name string, o fuzzing.Options) (*campaign.Summary, error) {
+					return runTurn(ctx, cmd, name, o)
+				},
+			})
 		},
 	}
-	f.define(cmd, campaignUse{favorsChange: true})
+	campaignFlags(cmd, &opt, campaignUse{favorsChange: true})
 	fl := cmd.Flags()
-	fl.StringSliceVar(&engines, "fuzzers", fuzzerOrder, "`names` of the fuzzers to run")
+	fl.StringSliceVar(&engines, "fuzzers", fuzzing.Order, "`names` of the fuzzers to run")
 	fl.Int("parallel", 0, "pass this --parallel to each fuzzer")
 	fl.Lookup("max-time").Usage = "stop after this time (5m if --execs is not given either)"
 	fl.Lookup("execs").Usage = "stop each fuzzer after this many episodes"
@@ -61,67 +53,9 @@ See docs/reference/fuzzing.md.`,
 	return cmd
 }
 
-func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) (err error) {
-	shard, err := f.check(cmd)
-	if err == nil {
-		err = f.loadBugs(cmd)
-	}
-	if err != nil {
-		return fmt.Errorf("fuzz: %w", err)
-	}
-	chosen := slices.DeleteFunc(slices.Clone(fuzzerOrder), func(name string) bool { return !slices.Contains(engines, name) })
-	if len(chosen) == 0 || len(chosen) < len(engines) {
-		return fmt.Errorf("fuzz: --fuzzers %s: want some of %s, each once", strings.Join(engines, ","), strings.Join(fuzzerOrder, ", "))
-	}
-	opts := campaign.Options{
-		Seed: f.seed, Shard: shard, Duration: f.duration, Execs: f.execs, UntilFinding: f.untilFinding, Dir: f.out, Resume: f.resume,
-		Out: cmd.OutOrStdout(), JSON: f.format == "json", Brief: !f.verbose, Terminal: isTerminal(cmd.OutOrStdout()),
-	}
-	if f.duration == 0 && f.execs == 0 {
-		opts.Duration = combinedDuration
-	}
-	began := time.Now()
-	if err := f.open(cmd, f.oracle != noOracle && !slices.Equal(chosen, []string{"swarm"})); err != nil {
-		return f.recordFailure(campaign.Combined, shard, fmt.Errorf("fuzz: %w", err))
-	}
-	defer func() { err = errors.Join(err, f.opened.Close()) }()
-	opts.SetUp, opts.Triage.Oracle, opts.Triage.Bugs = time.Since(began), f.opened.Oracle, f.bugs.ForCampaign()
-	opts.LeftOut = map[string]string{}
-	isShort := opts.Duration > 0 && opts.Duration < shortCampaign && !cmd.Flags().Changed("fuzzers")
-	for _, name := range chosen {
-		switch {
-		case f.oracle == noOracle && !fuzzers[name]().use.selfChecking:
-			opts.LeftOut[name] = string(errNoReference)
-		case isShort && !f.paysInAShortCampaign(name):
-			opts.LeftOut[name] = fmt.Sprintf("it seldom finds a bug in so short a campaign; it needs --max-time %.0fm, or --fuzzers", shortCampaign.Minutes())
-		}
-	}
-	run := func(ctx context.Context, engine string, opts campaign.Options) (*campaign.Summary, error) {
-		return f.runTurn(ctx, cmd, engine, opts)
-	}
-	sum, err := campaign.RunInTurns(cmd.Context(), chosen, run, opts)
-	if sum == nil {
-		return f.recordFailure(campaign.Combined, shard, err)
-	}
-	return exitWith(sum.ExitCode, errors.Join(err, f.conclude(sum)))
-}
-
-// shortCampaign is the time from which a campaign runs all fuzzers.
-const shortCampaign = 10 * time.Minute
-
-// paysInAShortCampaign reports whether a fuzzer has found real bugs within minutes. Those of commands and cases were different answers.
-func (f *campaignFlags) paysInAShortCampaign(fuzzer string) bool {
-	findsAnswers := fuzzer == "commands" || fuzzer == "cases"
-	return fuzzer == "swarm" || fuzzer == "bus" || findsAnswers && !f.failuresOnly
-}
-
 // runTurn runs the command of one fuzzer with the flags that slotdiff fuzz was given.
-func (f *campaignFlags) runTurn(ctx context.Context, from *cobra.Command, engine string, opts campaign.Options) (*campaign.Summary, error) {
-	if !slices.Contains(fuzzerOrder, engine) {
-		return nil, fmt.Errorf("fuzz: %s: there is no fuzzer of that name", opts.Dir)
-	}
-	cmd, own := newFuzzer(engine, from), *f
-	own.seed, own.shard, own.duration, own.out, own.resume = opts.Seed, opts.Shard.String(), opts.Duration, opts.Dir, opts.Resume
+func runTurn(ctx context.Context, from *cobra.Command, engine string, o fuzzing.Options) (*campaign.Summary, error) {
+	cmd := newFuzzer(engine, from)
 	// A fuzzer has its own default for these, or repeats them in replay commands only if they were given.
 	for _, name := range []string{"parallel", "max-reduce-time", "oracle", "target", "control"} {
 		if flag := from.Flags().Lookup(name); flag.Changed {
@@ -130,8 +64,8 @@ func (f *campaignFlags) runTurn(ctx context.Context, from *cobra.Command, engine
 			}
 		}
 	}
-	own.reduceBudget, own.parallel, own.inTurn = cmd.flags.reduceBudget, cmd.flags.parallel, true
-	cmd.flags = own
+	o.ReduceBudget, o.Parallel = cmd.opt.ReduceBudget, cmd.opt.Parallel
+	cmd.opt = o
 	cmd.SetContext(ctx)
 	return cmd.run()
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/garbage"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
 func fuzzBusCommand() *fuzzer {
 	return packetsCommand(campaignUse{
-		name:  "bus",
 		short: "Send mutated cluster-bus packets to both servers",
 		long: `Sends the same cluster-bus packets to Redis and to the target, with structure-aware
 mutations of every header field, gossip entry and extension. Packets come from every kind
@@ -25,19 +25,22 @@ own nodes.conf.
 Packets that are unsafe for Redis go to the target alone, which must survive, keep answering and
 restart from its own state. To leave some of them out, add a "hold" line to the baseline. With
 --control, none of them is sent. With --oracle none, this is fuzz garbage.`,
-		example:      "slotdiff fuzz bus --seed random --max-time 60s",
-		selfChecking: true,
-		features:     feature.Admin | feature.Bus | feature.NodesConf | feature.PubSub,
-		unsuited: func(env campaign.Env) error {
-			if env.Server.Lacks.Has(feature.Bus) {
-				return errors.New("the target does not speak Redis's bus")
-			}
-			return nil
+		example: "slotdiff fuzz bus --seed random --max-time 60s",
+		Fuzzer: fuzzing.Fuzzer{
+			Name:         "bus",
+			SelfChecking: true,
+			Features:     feature.Admin | feature.Bus | feature.NodesConf | feature.PubSub,
+			Unsuited: func(env campaign.Env) error {
+				if env.Server.Lacks.Has(feature.Bus) {
+					return errors.New("the target does not speak Redis's bus")
+				}
+				return nil
+			},
 		},
 	})
 }
 
-// packetsCommand is a campaign of the packet engine. use.engine is only for a campaign in process.
+// packetsCommand is a campaign of the packet engine. use.Engine is only for a campaign in process.
 func packetsCommand(use campaignUse) *fuzzer {
 	lanes, generatedOnly := 0, false
 	use.flags = func(f *pflag.FlagSet) {
@@ -45,15 +48,15 @@ func packetsCommand(use campaignUse) *fuzzer {
 		alias(f, "lanes", "parallel")
 		f.BoolVar(&generatedOnly, "generated-only", false, "leave out the built-in packets and cases that break Redis")
 	}
-	inProcess := use.engine
+	inProcess := use.Engine
 	var notes []string
-	use.leftOut = func() []string { return notes }
-	use.engine = func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
+	use.LeftOut = func() []string { return notes }
+	use.Engine = func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
 		if env.Target == nil {
 			return inProcess(ctx, env)
 		}
 		open := bus.Open
-		if use.targetOnly {
+		if use.TargetOnly {
 			open = garbage.Open
 		}
 		e, err := open(ctx, env, lanes)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -24,7 +25,6 @@ func fuzzCasesCommand() *fuzzer {
 	batch := 0
 	var engine *cases.Engine
 	return campaignCommand(campaignUse{
-		name:  "cases",
 		short: "Run randomly changed test cases on both servers",
 		long: `Mutates and splices the steps (commands, packets, fields, values) of cases from the suite
 and from a corpus, then runs the mutants on Redis and on the target. This explores states
@@ -33,21 +33,24 @@ that a generator rarely reaches.
 With a --max-time of 45s or more, it also runs long histories of failovers, replication,
 blocked clients and slot migration.`,
 		example:  "slotdiff fuzz cases --seed random --max-time 60s",
-		features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
 		parallel: "mutants to run at once (default: depends on the CPU count)",
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&batch, "batch", cases.DefaultBatch, "mutants per episode")
 		},
-		engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
-			if engine, err = cases.New(env, batch); err == nil && env.Baseline.Current() {
-				vocabulary.AddToHistories(ctx, engine, [2]oracle.Driver{env.Oracle, env.Target}, env.Server.Lacks)
-			}
-			return engine, err
-		},
-		adjust: func(env campaign.Env, opts *campaign.Options) {
-			if (opts.Duration >= historyTime || opts.NoSummary && opts.Duration >= historyTime/2) && env.Baseline.Current() {
-				engine.Histories = batch / mutantsPerHistory
-			}
+		Fuzzer: fuzzing.Fuzzer{
+			Name:     "cases",
+			Features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
+			Engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
+				if engine, err = cases.New(env, batch); err == nil && env.Baseline.Current() {
+					vocabulary.AddToHistories(ctx, engine, [2]oracle.Driver{env.Oracle, env.Target}, env.Server.Lacks)
+				}
+				return engine, err
+			},
+			Adjust: func(env campaign.Env, opts *campaign.Options) {
+				if (opts.Duration >= historyTime || opts.NoSummary && opts.Duration >= historyTime/2) && env.Baseline.Current() {
+					engine.Histories = batch / mutantsPerHistory
+				}
+			},
 		},
 	})
 }

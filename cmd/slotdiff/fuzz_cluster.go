@@ -15,7 +15,9 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
@@ -39,7 +41,6 @@ const (
 func fuzzClusterCommand() *fuzzer {
 	c := &clusterFuzz{}
 	c.cmd = campaignCommand(campaignUse{
-		name:  "cluster",
 		short: "Inject faults into real clusters of the target, under writes",
 		long: `Starts a cluster of the target, and injects a random sequence of faults (a schedule)
 while clients write: kills, pauses, partitions, delays, failovers, slot migrations and membership
@@ -56,13 +57,17 @@ With --upgrade-from, each episode is a rolling upgrade to the target.`,
 See docs/reference/cluster.md.`,
 		example: `slotdiff fuzz cluster --target "cmd:./my-server" --max-time 10m --seed random
   slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
-		flags: c.flags, prepare: c.prepare, release: c.release, engine: c.newEngine,
-		leftOut: func() []string { return c.engine.LeftOut }, adjust: c.adjust, selfChecking: true,
-		unsuited: func(env campaign.Env) error {
-			if env.Oracle == nil {
-				return cluster.Unsuited(env.Target, env.Server, env.Hook)
-			}
-			return cmp.Or(cluster.Unsuited(env.Oracle, feature.Server{}, ""), cluster.Unsuited(env.Target, env.Server, env.Hook))
+		flags: c.flags,
+		Fuzzer: fuzzing.Fuzzer{
+			Name: "cluster", SelfChecking: true,
+			Prepare: c.prepare, Release: c.release, Engine: c.newEngine, Adjust: c.adjust,
+			LeftOut: func() []string { return c.engine.LeftOut },
+			Unsuited: func(env campaign.Env) error {
+				if env.Oracle == nil {
+					return cluster.Unsuited(env.Target, env.Server, env.Hook)
+				}
+				return cmp.Or(cluster.Unsuited(env.Oracle, feature.Server{}, ""), cluster.Unsuited(env.Target, env.Server, env.Hook))
+			},
 		},
 	})
 	clockFlag(c.cmd.Command)
@@ -109,7 +114,7 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 		p.Replicas = -1
 	}
 	if fl.Changed("workers") {
-		c.opts.Workers = c.cmd.flags.workers
+		c.opts.Workers = c.cmd.opt.Workers
 	}
 	if err := c.opts.SetFaults(c.faults); err != nil {
 		return fmt.Errorf("--faults: %w", err)
@@ -125,7 +130,7 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 	if c.upgradeFrom == "" {
 		return nil
 	}
-	old, err := sides.OpenSpec(ctx, "--upgrade-from", c.upgradeFrom, lineWriter(c.cmd.ErrOrStderr()))
+	old, err := sides.OpenSpec(ctx, "--upgrade-from", c.upgradeFrom, reporting.Lines(c.cmd.ErrOrStderr()))
 	if err == nil && old.Recorded() {
 		return errors.New("--upgrade-from: a recording cannot be upgraded; name a server")
 	} else if err == nil {

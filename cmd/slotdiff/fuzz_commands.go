@@ -8,12 +8,13 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/commands"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
 )
 
 func fuzzCommandsCommand() *fuzzer {
 	var opts commands.Options
 	return campaignCommand(campaignUse{
-		name:  "commands",
 		short: "Send generated commands to both servers and compare the replies",
 		long: `Builds one three-node cluster for the target and one for the reference, and sends the
 same commands to one node of each. Keys fall in owned, foreign, migrating, importing and unassigned
@@ -27,9 +28,7 @@ The two peers are scripted. For a target without Redis's bus they are real
 nodes, joined by CLUSTER commands or by --topology-hook. A target that allows
 neither is fuzzed as one node that owns every slot.`,
 		example:  "slotdiff fuzz commands --seed random --max-time 60s",
-		features: commands.Features,
 		parallel: "episodes to run at once, each on servers of its own (default 1)",
-		adjust:   func(env campaign.Env, opts *campaign.Options) { opts.Concurrency = env.Parallel },
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&opts.Window, "window", commands.DefaultWindow, "maximum commands per window")
 			f.IntVar(&opts.Commands, "batch", commands.DefaultCommands, "commands per episode")
@@ -38,12 +37,17 @@ neither is fuzzed as one node that owns every slot.`,
 			f.IntVar(&opts.Large, "large", commands.DefaultLarge, "use sizes around 2^16 and 2^20 in one of `N` episodes (0: never)")
 			f.BoolVar(&opts.Lockstep, "lockstep", false, "send one command at a time")
 		},
-		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
-			opts.Oracle, opts.Target, opts.Corpus, opts.Bugs = env.Oracle, env.Target, env.Corpus, env.Bugs
-			opts.Probed, opts.Baseline, opts.OnlyNew = env.Probed(), env.Baseline, env.OnlyNew
-			opts.SendKnownBugs = env.SendsKnownBugs()
-			opts.Progress = lineWriter(os.Stderr)
-			return commands.NewParallel(opts, env.Parallel), nil
+		Fuzzer: fuzzing.Fuzzer{
+			Name:     "commands",
+			Features: commands.Features,
+			Adjust:   func(env campaign.Env, opts *campaign.Options) { opts.Concurrency = env.Parallel },
+			Engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
+				opts.Oracle, opts.Target, opts.Corpus, opts.Bugs = env.Oracle, env.Target, env.Corpus, env.Bugs
+				opts.Probed, opts.Baseline, opts.OnlyNew = env.Probed(), env.Baseline, env.OnlyNew
+				opts.SendKnownBugs = env.SendsKnownBugs()
+				opts.Progress = reporting.Lines(os.Stderr)
+				return commands.NewParallel(opts, env.Parallel), nil
+			},
 		},
 	})
 }

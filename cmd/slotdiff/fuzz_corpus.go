@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/harness/vectors"
 )
 
@@ -90,7 +91,7 @@ a crashing input to a live server, use slotdiff replay.`,
 			for _, line := range written {
 				fmt.Fprintln(cmd.OutOrStdout(), line)
 			}
-			return prefixed("export", err)
+			return exit.Prefixed("export", err)
 		},
 	}
 	cmd.Flags().StringVar(&format, "format", "all", "what to write: "+strings.Join(vectors.Formats(), ", "))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 )
 
 // timedEngine notes how much time its campaign has, and ends it.
@@ -25,9 +26,11 @@ func (e *timedEngine) Episode(ctx context.Context, _ uint64) (campaign.Stats, []
 func TestFuzzerKeepsItsDefaultDuration(t *testing.T) {
 	e := &timedEngine{}
 	cmd := campaignCommand(campaignUse{
-		name: e.Name(), inProcess: func() bool { return true },
-		engine: func(context.Context, campaign.Env) (campaign.Engine, error) { return e, nil },
-		adjust: func(_ campaign.Env, opts *campaign.Options) { opts.Duration = 2 * time.Hour },
+		Fuzzer: fuzzing.Fuzzer{
+			Name: e.Name(), InProcess: func() bool { return true },
+			Engine: func(context.Context, campaign.Env) (campaign.Engine, error) { return e, nil },
+			Adjust: func(_ campaign.Env, opts *campaign.Options) { opts.Duration = 2 * time.Hour },
+		},
 	})
 	cmd.SetOut(io.Discard)
 	cmd.SetErr(io.Discard)

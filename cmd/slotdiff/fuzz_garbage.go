@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/leaks"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 )
 
 // leakPackets is how many packets the leak check sends without --execs.
@@ -18,7 +19,6 @@ const leakPackets = 1_000_000
 func fuzzGarbageCommand() *fuzzer {
 	var cmd *fuzzer
 	use := campaignUse{
-		name:  "garbage",
 		short: "Send mutated packets to one server, without a reference",
 		long: `Sends mutated cluster-bus packets to the target alone, and compares nothing. The target
 must survive, keep answering and restart from its own state. It needs only a bus port and
@@ -27,20 +27,23 @@ failure is tried on that build too, and only new ones count.
 
 Without --target, it tests the bundled node. With --execs and no other flag but --seed, it runs
 slotdiff fuzz leaks instead, because scripts for earlier releases count packets with that flag.`,
-		example:    `slotdiff fuzz garbage --target "cmd:./my-server" --max-time 10m --seed random`,
-		targetOnly: true,
+		example: `slotdiff fuzz garbage --target "cmd:./my-server" --max-time 10m --seed random`,
+		Fuzzer: fuzzing.Fuzzer{
+			Name:       "garbage",
+			TargetOnly: true,
+		},
 	}
 	// This command is an alias of fuzz leaks with --socket, or with its --execs and no flag of a campaign.
 	engine := &leaks.Engine{}
-	use.inProcess = func() bool {
+	use.InProcess = func() bool {
 		return engine.Socket || cmd.Flags().Changed("execs") && otherFlag(cmd.Command, "seed", "execs") == ""
 	}
-	use.adjust = func(_ campaign.Env, opts *campaign.Options) {
-		if use.inProcess() {
+	use.Adjust = func(_ campaign.Env, opts *campaign.Options) {
+		if use.InProcess() {
 			opts.Execs = 1
 		}
 	}
-	use.engine = func(context.Context, campaign.Env) (campaign.Engine, error) {
+	use.Engine = func(context.Context, campaign.Env) (campaign.Engine, error) {
 		if other := otherFlag(cmd.Command, "seed", "execs", "socket", "shard", "resume", "format", "out"); other != "" {
 			return nil, fmt.Errorf("fuzz garbage: --socket belongs to fuzz leaks, which does not take --%s; remove one of them", other)
 		}
@@ -58,20 +61,22 @@ func fuzzLeaksCommand() *fuzzer {
 	var cmd *fuzzer
 	engine := &leaks.Engine{}
 	cmd = campaignCommand(campaignUse{
-		name:  "leaks",
 		short: "Check the bundled node for leaks under mutated packets",
 		long: `Sends mutated cluster-bus packets to the bundled node's core, in process. The node must not
 panic, send an invalid packet, or use more memory, goroutines or files at the end than after
 the first tenth of the run.`,
-		help:      "\n\nSee docs/dev/testing.md.",
-		example:   "slotdiff fuzz leaks --socket --execs 1000000",
-		inProcess: func() bool { return true },
+		help:    "\n\nSee docs/dev/testing.md.",
+		example: "slotdiff fuzz leaks --socket --execs 1000000",
 		flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&engine.Socket, "socket", false, "run the complete node, and send over loopback")
 			f.Lookup("execs").Usage = fmt.Sprintf("packets to send (default %d)", leakPackets)
 		},
-		adjust: func(_ campaign.Env, opts *campaign.Options) { opts.Execs = 1 },
-		engine: func(context.Context, campaign.Env) (campaign.Engine, error) { return leakCheck(cmd, engine) },
+		Fuzzer: fuzzing.Fuzzer{
+			Name:      "leaks",
+			InProcess: func() bool { return true },
+			Adjust:    func(_ campaign.Env, opts *campaign.Options) { opts.Execs = 1 },
+			Engine:    func(context.Context, campaign.Env) (campaign.Engine, error) { return leakCheck(cmd, engine) },
+		},
 	})
 	return cmd
 }
@@ -80,7 +85,7 @@ the first tenth of the run.`,
 func leakCheck(cmd *fuzzer, engine *leaks.Engine) (campaign.Engine, error) {
 	engine.Packets = leakPackets
 	if cmd.Flags().Changed("execs") {
-		engine.Packets = cmd.flags.execs
+		engine.Packets = cmd.opt.Execs
 	}
 	if engine.Packets == 0 {
 		return nil, fmt.Errorf("fuzz %s: --execs 0: nothing would be sent", cmd.Name())
@@ -97,10 +102,4 @@ func otherFlag(cmd *cobra.Command, names ...string) (other string) {
 		}
 	})
 	return other
-}
-
-// garbageFlags adds the flags by which fuzz garbage tries the target's failures on another build.
-func (f *campaignFlags) garbageFlags(fl *pflag.FlagSet) {
-	fl.StringVar(&f.oracle, "oracle", f.oracle, "the other build, for --new")
-	f.gate.newFlag(fl)
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/schedule"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 )
 
@@ -24,7 +26,6 @@ type scheduleFuzz struct {
 func fuzzScheduleCommand() *fuzzer {
 	f := &scheduleFuzz{}
 	return campaignCommand(campaignUse{
-		name:  "schedule",
 		short: "Inject faults into simulated clusters of the bundled node",
 		long: `Simulates entire clusters of the bundled node's core on a virtual clock and an
 in-memory network. Injects partitions, crashes, clock skew and operator
@@ -34,9 +35,8 @@ one cluster and one fault schedule; their seeds count up from --seed.
 A schedule that violates an invariant is reduced and saved to a file, which
 slotdiff replay runs again. The exit code is then 1, unless --baseline accepts
 the violation. No baseline accepts a panic.`,
-		help:      "\n\n--shard, --resume and the exit codes work as for the other fuzzers.\nSee docs/dev/testing.md.",
-		example:   "slotdiff fuzz schedule --seed 1 --max-time 60s --nodes 7",
-		inProcess: func() bool { return true },
+		help:    "\n\n--shard, --resume and the exit codes work as for the other fuzzers.\nSee docs/dev/testing.md.",
+		example: "slotdiff fuzz schedule --seed 1 --max-time 60s --nodes 7",
 		flags: func(fl *pflag.FlagSet) {
 			fl.IntVar(&f.Nodes, "nodes", schedule.DefaultNodes, "nodes per cluster")
 			fl.StringVar(&f.replay, "replay", "", "run only the schedule in this `file`")
@@ -44,18 +44,22 @@ the violation. No baseline accepts a panic.`,
 			alias(fl, "plant", "fault")
 			fl.StringVar(&f.trace, "trace", "", "with --replay: write every step to this `file`")
 		},
-		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
-			if env.Bugs.IsStored() { // otherwise a schedule depends only on its seed
-				f.Avoid = env.Bugs.Avoidance(f.Name())
-			}
-			return f, prefixed("fuzz schedule", f.open())
-		},
-		adjust: func(_ campaign.Env, opts *campaign.Options) {
-			// --resume compares this text with the one in the saved state, so its words are fixed.
-			opts.Corpus = fmt.Sprintf("%d nodes, plant=%s", f.Nodes, f.fault)
-			if f.Only != nil {
-				opts.Execs, opts.Duration = 1, 0
-			}
+		Fuzzer: fuzzing.Fuzzer{
+			Name:      "schedule",
+			InProcess: func() bool { return true },
+			Engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
+				if env.Bugs.IsStored() { // otherwise a schedule depends only on its seed
+					f.Avoid = env.Bugs.Avoidance(f.Name())
+				}
+				return f, exit.Prefixed("fuzz schedule", f.open())
+			},
+			Adjust: func(_ campaign.Env, opts *campaign.Options) {
+				// --resume compares this text with the one in the saved state, so its words are fixed.
+				opts.Corpus = fmt.Sprintf("%d nodes, plant=%s", f.Nodes, f.fault)
+				if f.Only != nil {
+					opts.Execs, opts.Duration = 1, 0
+				}
+			},
 		},
 	})
 }

@@ -12,22 +12,21 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-const (
-	swarmDuration     = time.Minute
-	swarmReduceBudget = 75 * time.Second
-)
+const swarmDuration = time.Minute
 
 func fuzzSwarmCommand() *fuzzer {
 	var file string
 	var engine swarm.Engine
-	var rules gateFlags
+	var rules gate.Options
 	return campaignCommand(campaignUse{
-		name:  "swarm",
 		short: "Use many features at once on a real cluster",
 		long: `Each episode draws a few of the target's own commands and directives, some modes of a
 connection, and events such as failovers, migrations and pauses. Many clients then work on
@@ -44,50 +43,54 @@ See docs/reference/swarm.md.`,
 		example: `slotdiff fuzz swarm --oracle none --target cmd:./my-server --seed random
 slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 		parallel:     "episodes to run at once (default: by the processors)",
-		selfChecking: true, comparesNothing: true, favorsChange: true, needsNoSeeds: true,
+		favorsChange: true,
 		flags: func(fl *pflag.FlagSet) {
 			fl.StringVar(&file, "replay", "", "run only the trace in this `file`")
-			rules.additionsFlag(fl)
+			additionsFlag(fl, &rules)
 			fl.Lookup("max-time").Usage = "stop after this time (1m if --execs is not given either)"
 			hide(fl, "corpus", "workers")
-			reduceFor(fl, swarmReduceBudget)
+			reduceFor(fl, fuzzing.SwarmReduceBudget)
 		},
-		unsuited: func(env campaign.Env) error {
-			switch {
-			case env.Oracle == env.Target:
-				return errors.New("it compares answers only with --new, so a control has no noise to measure")
-			case env.Baseline.Predates().Has(checks.Swarm):
-				return errors.New("the baseline is built in, or older than this fuzzer")
-			}
-			return nil
-		},
-		engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
-			opts := swarm.Options{Describe: vocabulary.ForSwarm, File: file}
-			rules.New = env.OnlyNew
-			if err := rules.check(); err != nil {
-				return nil, fmt.Errorf("fuzz swarm: %w", err)
-			}
-			if rules.AllowAdditions {
-				ctx, opts.AllowedFields = addition.Allow(ctx), vocabulary.Added(ctx, env.Oracle, env.Target).Fields
-			}
-			if engine, err = swarm.Open(ctx, env, opts); err != nil {
-				return nil, fmt.Errorf("fuzz swarm: %w", err)
-			}
-			return engine, nil
-		},
-		leftOut: func() []string {
-			leftOut, _ := engine.Scope()
-			return leftOut
-		},
-		adjust: func(_ campaign.Env, opts *campaign.Options) {
-			words := serverWords(opts)
-			if rules.AllowAdditions {
-				words = append(words, "--allow-additions")
-			}
-			engine.Adjust(opts, words...)
-			if opts.Execs == 0 {
-				opts.Duration = cmp.Or(opts.Duration, swarmDuration)
-			}
+		Fuzzer: fuzzing.Fuzzer{
+			Name:         "swarm",
+			SelfChecking: true, ComparesNothing: true, NeedsNoSeeds: true,
+			Unsuited: func(env campaign.Env) error {
+				switch {
+				case env.Oracle == env.Target:
+					return errors.New("it compares answers only with --new, so a control has no noise to measure")
+				case env.Baseline.Predates().Has(checks.Swarm):
+					return errors.New("the baseline is built in, or older than this fuzzer")
+				}
+				return nil
+			},
+			Engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
+				opts := swarm.Options{Describe: vocabulary.ForSwarm, File: file}
+				rules.New = fuzzing.ReferenceKind(env) == refkind.OtherBuild
+				if err := rules.Check(); err != nil {
+					return nil, fmt.Errorf("fuzz swarm: %w", err)
+				}
+				if rules.AllowAdditions {
+					ctx, opts.AllowedFields = addition.Allow(ctx), vocabulary.Added(ctx, env.Oracle, env.Target).Fields
+				}
+				if engine, err = swarm.Open(ctx, env, opts); err != nil {
+					return nil, fmt.Errorf("fuzz swarm: %w", err)
+				}
+				return engine, nil
+			},
+			LeftOut: func() []string {
+				leftOut, _ := engine.Scope()
+				return leftOut
+			},
+			Adjust: func(_ campaign.Env, opts *campaign.Options) {
+				words := serverWords(opts)
+				if rules.AllowAdditions {
+					words = append(words, "--allow-additions")
+				}
+				engine.Adjust(opts, words...)
+				if opts.Execs == 0 {
+					opts.Duration = cmp.Or(opts.Duration, swarmDuration)
+				}
+			},
 		},
 	})
 }

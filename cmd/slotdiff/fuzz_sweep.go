@@ -6,15 +6,16 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/sweep"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 func fuzzSweepCommand() *fuzzer {
 	var leftOut []string
 	return campaignCommand(campaignUse{
-		name:  "sweep",
 		short: "Run the test cases with other server settings",
 		long: `Runs each test case with a random choice of settings: slot statistics, an append-only
 file, host names, a long timeout, keys, functions, users, subscribers, small socket buffers, a
@@ -24,20 +25,23 @@ With --new, it also runs cases that are generated from the commands and directiv
 builds list. It combines directives such as appendonly and maxmemory-policy so that every pair of
 values is tried.`,
 		example:  "slotdiff fuzz sweep --seed random --max-time 5m",
-		features: feature.All &^ feature.Debug,
 		parallel: "variants to run at once (default: depends on the CPU count)",
-		leftOut:  func() []string { return leftOut },
-		engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
-			engine, refused, err := sweep.New(ctx, env)
-			if refused != nil {
-				leftOut = []string{"settings with which a side does not start: " + strings.Join(refused, ", ")}
-			}
-			if err != nil || !env.OnlyNew {
-				return engine, err
-			}
-			reference := referenceOf(env)
-			engine.DrawFrom(vocabulary.ForSweep(ctx, [2]oracle.Driver{env.Oracle, env.Target}, reference.Lacks), reference)
-			return engine, nil
+		Fuzzer: fuzzing.Fuzzer{
+			Name:     "sweep",
+			Features: feature.All &^ feature.Debug,
+			LeftOut:  func() []string { return leftOut },
+			Engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
+				engine, refused, err := sweep.New(ctx, env)
+				if refused != nil {
+					leftOut = []string{"settings with which a side does not start: " + strings.Join(refused, ", ")}
+				}
+				if err != nil || fuzzing.ReferenceKind(env) != refkind.OtherBuild {
+					return engine, err
+				}
+				reference := referenceOf(env)
+				engine.DrawFrom(vocabulary.ForSweep(ctx, [2]oracle.Driver{env.Oracle, env.Target}, reference.Lacks), reference)
+				return engine, nil
+			},
 		},
 	})
 }

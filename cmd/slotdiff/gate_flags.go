@@ -1,48 +1,43 @@
 package main
 
 import (
-	"errors"
-	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
 
-// gateFlags are the rules of a run: what it accepts, what it retries, and how it treats a target that lacks parts of Redis. Each command
-// adds the flags that it supports; the other rules stay zero.
-type gateFlags struct{ gate.Options }
+// This file has the flags for the rules of a run: what it accepts, what it retries, and how it treats a target that lacks parts of Redis.
+// Each command adds the flags that it supports; the other rules stay zero.
 
-func (g *gateFlags) baselineFlag(f *pflag.FlagSet) {
+func baselineFlag(f *pflag.FlagSet, g *gate.Options) {
 	f.StringArrayVar(&g.Baselines, "baseline", nil,
 		"accept the differences in this `file`, or in a built-in list such as valkey-9.1 (repeatable)")
 }
 
-func (g *gateFlags) newFlag(f *pflag.FlagSet) {
+func newFlag(f *pflag.FlagSet, g *gate.Options) {
 	f.BoolVar(&g.New, "new", false, "compare two builds, and do not fail for a bug that the reference has too")
 }
 
-func (g *gateFlags) additionsFlag(f *pflag.FlagSet) {
+func additionsFlag(f *pflag.FlagSet, g *gate.Options) {
 	f.BoolVar(&g.AllowAdditions, "allow-additions", false, "with --new, let new commands, directives and fields pass")
 }
 
-func (g *gateFlags) updateFlag(f *pflag.FlagSet) {
+func updateFlag(f *pflag.FlagSet, g *gate.Options) {
 	f.BoolVar(&g.Update, "update-baseline", false, "add new differences to the last --baseline file for review")
 }
 
-func (g *gateFlags) pruneFlag(f *pflag.FlagSet) {
+func pruneFlag(f *pflag.FlagSet, g *gate.Options) {
 	f.BoolVar(&g.Prune, "prune-baseline", false, "remove entries that are no longer needed from the --baseline files")
 }
 
-func (g *gateFlags) staleFlag(f *pflag.FlagSet) {
+func staleFlag(f *pflag.FlagSet, g *gate.Options) {
 	f.BoolVar(&g.FailStale, "fail-stale", false, "exit with 1 if a baseline entry is unused or has expired")
 }
 
-func (g *gateFlags) retryFlags(f *pflag.FlagSet) {
+func retryFlags(f *pflag.FlagSet, g *gate.Options) {
 	f.IntVar(&g.Retries, "retries", gate.DefaultRetries,
 		"retry a failed case up to `N` times, or with --new until the result is clear; a failure that does not reproduce is flaky. 0 disables retries")
 	f.BoolVar(&g.FailFlaky, "fail-flaky", false, "count flaky cases as not passed in the exit code")
@@ -50,7 +45,7 @@ func (g *gateFlags) retryFlags(f *pflag.FlagSet) {
 	alias(f, "fail-unsteady", "fail-flaky")
 }
 
-func (g *gateFlags) featureFlags(f *pflag.FlagSet) {
+func featureFlags(f *pflag.FlagSet, g *gate.Options) {
 	f.StringVar(&g.TopologyHook, "topology-hook", "",
 		"shell `command` that gives the target a topology, which it reads as JSON; for servers without Redis's CLUSTER commands")
 	f.IntVar(&g.Slowdown, "slowdown", 0,
@@ -74,53 +69,4 @@ func (v featuresValue) Set(names string) error {
 	set, err := feature.Parse(strings.Split(names, ",")...)
 	*v.set |= set
 	return err
-}
-
-// featureWords returns the flags of featureFlags as they were given, for commands that the user is to run.
-func (g *gateFlags) featureWords() (words []string) {
-	if g.TopologyHook != "" {
-		words = append(words, "--topology-hook", g.TopologyHook)
-	}
-	if g.Without != 0 {
-		words = append(words, "--without", g.Without.String())
-	}
-	if g.Slowdown != 0 {
-		words = append(words, "--slowdown", strconv.Itoa(g.Slowdown))
-	}
-	return words
-}
-
-// baselineWords returns the baselines as flags of a replay command. It leaves out a file that --update-baseline has yet to create, and may
-// never write.
-func (g *gateFlags) baselineWords() (words []string) {
-	for _, name := range g.Baselines {
-		if !g.Update || checkBaseline(name) == nil {
-			words = append(words, "--baseline", name)
-		}
-	}
-	return words
-}
-
-// checkBaseline returns an error unless a name is that of a built-in list or of a valid file.
-func checkBaseline(name string) error {
-	_, err := baseline.Load([]string{name}, false)
-	return err
-}
-
-func (g *gateFlags) check() error {
-	switch {
-	case g.Retries < 0:
-		return fmt.Errorf("--retries %d: must not be negative", g.Retries)
-	case g.FailFlaky && g.Retries == 0:
-		return errors.New("--fail-flaky needs --retries 1 or more")
-	case g.Slowdown < 0 || g.Slowdown > 1000:
-		return fmt.Errorf("--slowdown %d: want 1 to 1000, or 0 to go by the probe", g.Slowdown)
-	case g.AllowAdditions && !g.New:
-		return errors.New("--allow-additions compares two builds; add --new")
-	case g.Prune && len(g.Baselines) == 0:
-		return errors.New("--prune-baseline needs --baseline FILE")
-	case g.FailStale && len(g.Baselines) == 0:
-		return errors.New("--fail-stale needs --baseline FILE")
-	}
-	return nil
 }

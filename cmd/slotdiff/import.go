@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/app/importer"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	sessions "github.com/slotdiff/slotdiff/internal/app/session"
 )
 
@@ -75,7 +76,7 @@ of these lines at its place. A NODE is a port or HOST:PORT.
 			if err != nil {
 				return fmt.Errorf("import: %w", err)
 			}
-			say := lineWriter(cmd.ErrOrStderr())
+			say := reporting.Lines(cmd.ErrOrStderr())
 			for _, note := range res.Notes {
 				say("note: " + note)
 			}

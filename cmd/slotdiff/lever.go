@@ -9,8 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/pack"
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/app/lever"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/basis"
 	"github.com/slotdiff/slotdiff/node/server"
@@ -35,7 +36,7 @@ does not pay off, or off although it would.`,
 			if out == pack.Dir && !fileutil.InCheckout() {
 				return errors.New("lever: no checkout of slotdiff here; run it in the directory that contains go.mod, or name a directory with --out")
 			}
-			cases, err := unmixedCases(args)
+			cases, err := selection.Unmixed(args)
 			if err != nil {
 				return err
 			}
@@ -50,7 +51,7 @@ does not pay off, or off although it would.`,
 			}
 			fmt.Fprintf(w, "comparing %d random routing decisions ...\n", decisions)
 			if r.Decisions, err = lever.Compare(cmd.Context(), seed, decisions); err != nil {
-				return &exitError{verdict.ExitDivergence, err}
+				return exit.Failed(err)
 			}
 			fmt.Fprintf(w, "all equal, %d of them cache hits\nrunning %d cases with and without the cache ...\n", r.Decisions.Remembered, len(cases))
 			if r.Cases, err = lever.CompareCases(cmd.Context(), cases, seed); err != nil {
@@ -86,11 +87,11 @@ func leverVerdict(w io.Writer, r *lever.Results, out string) error {
 	fmt.Fprintf(w, "written to %s\n", out)
 	switch {
 	case !r.Same():
-		return &exitError{verdict.ExitDivergence, fmt.Errorf("lever: answers differ with the route cache: %v", r.Cases.Different)}
+		return exit.Failed(fmt.Errorf("lever: answers differ with the route cache: %v", r.Cases.Different))
 	case r.On && !r.Worth():
-		return &exitError{verdict.ExitDivergence, errors.New("lever: the route cache is on by default, but is not faster")}
+		return exit.Failed(errors.New("lever: the route cache is on by default, but is not faster"))
 	case !r.On && r.Worth():
-		return &exitError{verdict.ExitDivergence, errors.New("lever: the route cache is off by default, but is faster")}
+		return exit.Failed(errors.New("lever: the route cache is off by default, but is faster"))
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
 )
 
 func listCommand() *cobra.Command {
@@ -19,11 +20,11 @@ func listCommand() *cobra.Command {
 		Long:    "Lists the cases that a pattern matches, with their scenario, contract row and anchors.\n\n" + patternHelp,
 		Example: "slotdiff list E003 'bus/*'",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			list, invalid, err := validCases(args, scenario.MixesListed)
+			list, invalid, err := selection.Valid(args, scenario.MixesListed)
 			if err != nil {
 				return err
 			}
-			return withInvalid(printList(cmd.OutOrStdout(), list, asJSON), invalid)
+			return selection.WithInvalid(printList(cmd.OutOrStdout(), list, asJSON), invalid)
 		},
 		ValidArgsFunction: completeCases,
 	}

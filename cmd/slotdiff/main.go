@@ -1,5 +1,5 @@
-// Command slotdiff tests on the wire whether a Redis Cluster server behaves like Redis. This package parses flags and prints results.
-// See the README for a tour, and `slotdiff --help` for the commands.
+// Command slotdiff tests on the wire whether a Redis Cluster server behaves like Redis. This package parses flags and prints results;
+// the work of each command is in a package of internal/app. See the README for a tour, and `slotdiff --help` for the commands.
 package main
 
 import (
@@ -18,7 +18,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/cmd/slotdiff/internal/asnode"
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
@@ -28,6 +29,8 @@ import (
 
 // shutdownLimit is how long a command may take to end after a signal.
 const shutdownLimit = 4500 * time.Millisecond
+
+var errTooLate = errors.New("interrupted, and did not finish in time; the results are incomplete")
 
 func main() {
 	bundled.Main(asnode.Run) // the bundled node may be this executable, started again
@@ -43,7 +46,7 @@ func main() {
 		signals = append(signals, syscall.SIGHUP)
 	}
 	if worker := ownbug.Supervise(signals...); worker != nil && worker.Crashed {
-		exit(errors.New(ownbug.Notice))
+		end(errors.New(ownbug.Notice))
 	} else if worker != nil {
 		os.Exit(worker.Code)
 	}
@@ -53,24 +56,24 @@ func main() {
 		time.AfterFunc(time.Second/2, stop) // timeout(1) sends one signal twice: to the process, and to its group
 		time.AfterFunc(shutdownLimit, func() {
 			// The write may block. Its time counts from here, because this timer is late on a busy machine.
-			time.AfterFunc(time.Second/2, func() { os.Exit(verdict.ExitUsage) })
+			time.AfterFunc(time.Second/2, func() { os.Exit(exit.Code(errTooLate)) })
 			if bug := ownBug(); bug != nil {
-				exit(bug)
+				end(bug)
 			}
-			fmt.Fprintln(os.Stderr, "slotdiff: interrupted, and did not finish in time; the results are incomplete")
-			os.Exit(verdict.ExitUsage)
+			printError(os.Stderr, errTooLate)
+			os.Exit(exit.Code(errTooLate))
 		})
 	})
 	err := reportFaults(os.Stderr, execute(ctx))
-	exit(cmp.Or(ownBug(), err))
+	end(cmp.Or(ownBug(), err))
 }
 
-// exit prints the error of a command, which may be nil, and exits with its code.
-func exit(err error) {
-	if err = abortBisect(os.Args, err); err != nil {
+// end prints the error of a command, which may be nil, and exits with its code.
+func end(err error) {
+	if err = replay.AbortBisect(os.Args, err); err != nil {
 		printError(os.Stderr, err)
 	}
-	os.Exit(exitCode(err))
+	os.Exit(exit.Code(err))
 }
 
 // execute runs the command. If slotdiff has run out of something, that replaces the command's own result.
@@ -85,32 +88,6 @@ func execute(ctx context.Context) error {
 	return err
 }
 
-// exitError carries the exit code of a command that has already printed its result.
-type exitError struct {
-	code int
-	err  error // may be nil
-}
-
-func (e *exitError) Error() string {
-	if e.err == nil {
-		return fmt.Sprintf("exit code %d", e.code)
-	}
-	return e.err.Error()
-}
-
-func (e *exitError) Unwrap() error { return e.err }
-
-// exitWith returns the error that carries an exit code. If err is not nil, success becomes a usage error.
-func exitWith(code int, err error) error {
-	switch {
-	case code != verdict.ExitOK:
-		return &exitError{code, err}
-	case err != nil:
-		return &exitError{verdict.ExitUsage, err}
-	}
-	return nil
-}
-
 // beforeRun adds to what a command does once its flags are parsed.
 func beforeRun(cmd *cobra.Command, apply func()) {
 	earlier := cmd.PreRunE
@@ -123,34 +100,15 @@ func beforeRun(cmd *cobra.Command, apply func()) {
 	}
 }
 
-// prefixed puts the name of a command before its error, which may be nil.
-func prefixed(command string, err error) error {
-	if err == nil {
-		return nil
-	}
-	return fmt.Errorf("%s: %w", command, err)
-}
-
 // maxError is how many bytes of an error are printed. It may quote a server.
 const maxError = 32 << 10
 
 // printError does not wrap lines, because they hold paths and commands that people copy.
 func printError(w io.Writer, err error) {
-	if e, ok := errors.AsType[*exitError](err); ok && e.err == nil {
+	if exit.WithoutCode(err) == nil {
 		return // the command has reported what failed
 	}
 	fmt.Fprintln(w, "slotdiff:", safetext.Lines(safetext.Cut(err.Error(), maxError)))
-}
-
-// exitCode treats any error but an exitError as a usage error.
-func exitCode(err error) int {
-	if e, ok := errors.AsType[*exitError](err); ok {
-		return e.code
-	}
-	if err != nil {
-		return verdict.ExitUsage
-	}
-	return verdict.ExitOK
 }
 
 // flagError suggests a correction for a mistyped flag.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
 )
@@ -77,7 +78,7 @@ func oracleGetCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			what, err := choose.Get(cmd.Context(), spec, lineWriter(cmd.ErrOrStderr()))
+			what, err := choose.Get(cmd.Context(), spec, reporting.Lines(cmd.ErrOrStderr()))
 			if err != nil {
 				return err
 			}

@@ -8,9 +8,10 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/packettext"
 )
 
@@ -41,10 +42,7 @@ func reportFaults(w io.Writer, err error) error {
 		}
 		fmt.Fprintln(w, "replay:", evidence.CommandLine("replay", path, "--oracle", "recorded"))
 	}
-	if e, ok := errors.AsType[*exitError](err); ok {
-		err = e.err
-	}
-	return &exitError{verdict.ExitDivergence, err}
+	return exit.With(outcome.Ending{Earlier: []int{exit.Code(err)}, SharedCodeFailed: true}, exit.WithoutCode(err))
 }
 
 func saveTemporary(text []byte) (path string, err error) {

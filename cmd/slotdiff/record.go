@@ -10,8 +10,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/app/recording"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
+	"github.com/slotdiff/slotdiff/internal/app/servers"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -48,15 +51,15 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 			if job.Times < 1 {
 				return fmt.Errorf("--times %d: want 1 or more", job.Times)
 			}
-			list, err := selectCases(args)
+			list, err := selection.Cases(args)
 			if err != nil {
 				return err
 			}
-			ctx, err := isolate(cmd.Context(), list, cmd.ErrOrStderr(), server)
+			ctx, err := servers.Isolate(cmd.Context(), list, cmd.ErrOrStderr(), server)
 			if err != nil {
 				return err
 			}
-			job.Out, job.Warn = safetext.Writer{W: cmd.OutOrStdout()}, lineWriter(cmd.ErrOrStderr())
+			job.Out, job.Warn = safetext.Writer{W: cmd.OutOrStdout()}, reporting.Lines(cmd.ErrOrStderr())
 			chosen, err := sides.OpenSpec(ctx, "--oracle", server, job.Warn)
 			if err != nil {
 				return err
@@ -72,7 +75,7 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 				return job.SaveAnswers(ctx, list, answers)
 			}
 			if err := job.Rewrite(ctx, list); err != nil {
-				return &exitError{verdict.ExitUnknown, err}
+				return exit.Undecided(err)
 			}
 			return nil
 		},

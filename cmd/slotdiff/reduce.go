@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -13,17 +14,21 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
-	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/app/running"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
+	"github.com/slotdiff/slotdiff/internal/app/servers"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 func reduceCommand() *cobra.Command {
-	var opt suiteOptions
+	var opt running.Options
 	var budget time.Duration
 	var output string
 	cmd := &cobra.Command{
@@ -39,44 +44,44 @@ needs no reference.`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeCases,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			opt.format, opt.parallel = "text", 1
-			if opt.gate.Mode != runner.Strict {
-				return fmt.Errorf("--mode %s: findings are reduced only in %s mode", opt.gate.Mode, runner.Strict)
+			opt.Output.Format, opt.Parallel = "text", 1
+			if opt.Rules.Mode != runner.Strict {
+				return fmt.Errorf("--mode %s: findings are reduced only in %s mode", opt.Rules.Mode, runner.Strict)
 			}
-			if err := opt.check(); err != nil {
+			if err := opt.Check(); err != nil {
 				return err
 			}
 			file, err := replay.FileOf(args[0], evidence.DefaultDir)
 			if err != nil {
 				return fmt.Errorf("reduce: %w", err)
 			}
-			if in, err := replay.FindSaved([]string{file}, cmd.Flags().Changed("target"), replayFlags); err != nil {
+			if in, err := findSaved(cmd, file); err != nil {
 				return fmt.Errorf("reduce: %w", err)
 			} else if in != nil {
-				return newSession(cmd, opt).reduceSaved(cmd, in, budget, output)
+				return reduceSaved(cmd, invokedAs(cmd, opt), in, budget, output)
 			}
-			c, err := oneCase("reduce", file)
+			c, err := selection.One("reduce", file)
 			if err != nil {
 				return err
 			}
-			return newSession(cmd, opt).reduce(cmd.Context(), c, budget, output)
+			return reduceCase(cmd.Context(), invokedAs(cmd, opt), c, budget, output)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&opt.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&opt.target, "target", defaultTarget, "the server under test")
-	f.StringVar(&opt.gate.Mode, "mode", "strict", "strict: the target must match Redis byte for byte")
-	seedFlag(f, &opt.seed)
+	f.StringVar(&opt.Servers.Oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
+	f.StringVar(&opt.Servers.Target, "target", defaultTarget, "the server under test")
+	f.StringVar(&opt.Rules.Mode, "mode", "strict", "strict: the target must match Redis byte for byte")
+	seedFlag(f, &opt.Seed)
 	f.DurationVar(&budget, "max-time", reduce.DefaultBudget, "stop after this time")
-	opt.gate.featureFlags(f)
-	opt.gate.newFlag(f)
+	featureFlags(f, &opt.Rules)
+	newFlag(f, &opt.Rules)
 	alias(f, "budget", "max-time")
 	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case)")
 	return clockFlag(tlsFlag(allowNet(completeFlags(cmd))))
 }
 
-func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Duration, output string) (err error) {
-	sides, err := s.openFuzzing(ctx, !c.Header.TargetOnly)
+func reduceCase(ctx context.Context, o running.Options, c *scenario.Case, budget time.Duration, output string) (err error) {
+	sides, err := o.Servers.OpenForFuzzing(ctx, o.Rules, !c.Header.TargetOnly, o.Output.Stderr)
 	if err != nil {
 		return fmt.Errorf("reduce: %w", err)
 	}
@@ -87,24 +92,22 @@ func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Dura
 			output = strings.ReplaceAll(c.Name(), "/", "_") + ".reduced" + scenario.Ext
 		}
 	}
-	env := fuzzing.EnvOf(sides)
-	t := triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), OnlyNew: env.OnlyNew, ReduceBudget: budget})
-	g, small, err := t.Reduce(ctx, triage.Candidate{Case: c, Seed: s.seed})
+	g, small, err := fuzzing.Reduce(ctx, sides, c, o.Seed, budget)
 	if err != nil {
 		return err
 	}
 	if err := os.WriteFile(output, scenario.Format(small), 0o644); err != nil {
 		return fmt.Errorf("reduce: %w", err)
 	}
-	fmt.Fprintf(safetext.Writer{W: s.stdout}, "%s\n%s\nreproduced %d of %d\nwritten to %s\nreplay: %s\n",
-		g.Reduction, g.Cause, g.Confirmed, g.Times, output, replayOf(ctx, output, &s.suiteOptions))
+	fmt.Fprintf(safetext.Writer{W: o.Output.Stdout}, "%s\n%s\nreproduced %d of %d\nwritten to %s\nreplay: %s\n",
+		g.Reduction, g.Cause, g.Confirmed, g.Times, output, replayOf(ctx, output, o))
 	return nil
 }
 
 // reduceSaved reduces a trace or a schedule, for the bug that it was saved for.
-func (s *session) reduceSaved(from *cobra.Command, in *replay.Saved, budget time.Duration, output string) error {
+func reduceSaved(from *cobra.Command, o running.Options, in *replay.Saved, budget time.Duration, output string) error {
 	if in.Fuzzer == "schedule" {
-		if err := refuseServers(from.Flags(), in.File); err != nil {
+		if err := o.Servers.RefuseForSimulator(in.File); err != nil {
 			return fmt.Errorf("reduce: %w", err)
 		}
 	}
@@ -116,10 +119,22 @@ func (s *session) reduceSaved(from *cobra.Command, in *replay.Saved, budget time
 			return true, err
 		}
 		if in.NeedsOnlyTarget() {
-			s.oracle, s.gate.New = noOracle, false
+			o.Servers.Oracle, o.Rules.New = servers.None, false
 		}
-		fmt.Fprintf(safetext.Writer{W: s.stdout}, "%s\nreplay: %s\n", report, replayOf(ctx, output, &s.suiteOptions))
+		fmt.Fprintf(safetext.Writer{W: o.Output.Stdout}, "%s\nreplay: %s\n", report, replayOf(ctx, output, o))
 		return true, nil
 	}
-	return prefixed("reduce: "+in.File, runSavedQuietly(from, in, !namesReference(s.oracle), nil, "--max-reduce-time", budget.String()))
+	return exit.Prefixed("reduce: "+in.File, runSavedQuietly(from, in, !o.Servers.NamesReference(), nil, "--max-reduce-time", budget.String()))
+}
+
+// replayOf returns the replay command for a case file, with the flags that differ from the defaults.
+func replayOf(ctx context.Context, file string, o running.Options) string {
+	words := o.Rules.FeatureWords()
+	if o.Rules.New {
+		words = append(words, "--new")
+	}
+	quoted := strings.TrimPrefix(evidence.CommandLine(words...), evidence.Program())
+	r := evidence.Replay{Case: filepath.ToSlash(file), Mode: "strict", Seed: o.Seed, Flags: evidence.Flags(nil, loopback.In(ctx).Nets()) + quoted}
+	r.Oracle, r.Target = o.Servers.Named()
+	return evidence.ReplayCommand(r)
 }

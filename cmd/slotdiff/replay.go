@@ -5,30 +5,24 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/app/running"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 func replayCommand() *cobra.Command {
-	var opt suiteOptions
+	var opt running.Options
 	var bisect bool
 	cmd := &cobra.Command{
 		Use:   "replay CASE|DIR|INPUT [NAME]",
@@ -72,194 +66,69 @@ for run, except with --bisect:
 		RunE: func(cmd *cobra.Command, args []string) error { return replayEach(cmd, &opt, args, bisect) },
 	}
 	cmd.Flags().BoolVar(&bisect, "bisect", false, "exit as git bisect run expects: 0 good, 1 bad, 125 could not test")
-	opt.flags(cmd.Flags())
-	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test")
+	runFlags(cmd.Flags(), &opt)
+	cmd.Flags().StringVar(&opt.Servers.Target, "target", defaultTarget, "the server under test")
 	cmd.Flags().String("upgrade-from", "", "the old `server`, for a schedule with a rolling upgrade")
-	opt.gate.newFlag(cmd.Flags())
-	opt.gate.additionsFlag(cmd.Flags())
-	opt.gate.baselineFlag(cmd.Flags())
-	opt.gate.featureFlags(cmd.Flags())
-	cmd.Flags().IntVar(&opt.times, "times", 1, "run the case `N` times and report how often it reproduced")
+	newFlag(cmd.Flags(), &opt.Rules)
+	additionsFlag(cmd.Flags(), &opt.Rules)
+	baselineFlag(cmd.Flags(), &opt.Rules)
+	featureFlags(cmd.Flags(), &opt.Rules)
+	cmd.Flags().IntVar(&opt.Times, "times", 1, "run the case `N` times and report how often it reproduced")
 	return cmd
 }
 
-// replayer turns the arguments of replay into a case, and fills in the flags that were recorded with it.
+// replayer replays one input, and fills in the flags that were recorded with it.
 type replayer struct {
-	cmd     *cobra.Command
-	opt     *suiteOptions
-	control bool                    // the case was recorded in a control run
-	servers []string                // the recorded flags that name a server, as "--target"
-	inputs  map[string]replay.Input // by the file name of the case that sends each
-	live    liveSelection
-	earlier *evidence.CaseEntry // the result in the run that is replayed, or nil
-
-	confirmation *replay.Confirmation // nil unless the case is a finding
-	results      []*verdict.Result
-	// replayed is the same as confirmation for a trace, a schedule, or the case of a bug.
-	replayed *bugs.Result
-	// bisected is the exit code for a finding that takes two builds, or nil.
-	bisected *int
+	cmd            *cobra.Command
+	opt            *running.Options
+	control        bool     // the case was recorded in a control run
+	adoptedServers []string // the recorded flags that name a server, as "--target"
+	seen           replay.Seen
 }
 
 func (r *replayer) replay(args []string, bisect bool) (err error) {
+	flags := r.cmd.Flags()
+	if flags.Changed("times") {
+		r.seen.Times = r.opt.Times
+	}
 	if len(args) == 1 && !replay.HasFlags(args[0]) {
-		if args[0], err = replay.FileOf(args[0], r.opt.out); err != nil {
+		if args[0], err = replay.FileOf(args[0], r.opt.Output.Dir); err != nil {
 			return fmt.Errorf("replay: %w", err)
 		}
 	}
-	if err := r.demandTarget(args[0]); err != nil {
+	if err := replay.DemandTarget(args[0], flags.Changed("target")); err != nil {
 		return fmt.Errorf("replay: %w", err)
 	}
-	if s, err := replay.FindSaved(args, r.cmd.Flags().Changed("target"), replayFlags); err != nil {
+	switch s, err := findSaved(r.cmd, args...); {
+	case err != nil:
 		return err
-	} else if r.cmd.Flags().Changed("upgrade-from") && (s == nil || s.Fuzzer != "cluster") {
+	case flags.Changed("upgrade-from") && (s == nil || s.Fuzzer != "cluster"):
 		return errors.New("replay: --upgrade-from is only for a schedule of fuzz cluster; remove it")
-	} else if s != nil {
+	case s != nil:
 		return r.replaySaved(s, bisect)
 	}
-	cases, err := r.findAll(args)
-	if errors.Is(err, replay.ErrNoEvidence) && len(args) == 1 {
-		if files := replay.InputFiles(args[0]); files != nil {
-			cases, err = r.ofFolder(files)
-		}
+	source := replay.Source{
+		Stdin: io.LimitReader(r.cmd.InOrStdin(), maxInput), Out: r.opt.Output.Dir,
+		Adopt: r.adopt, Rules: &r.opt.Rules, Servers: &r.opt.Servers, Note: r.note,
 	}
+	loaded, err := source.Load(args)
 	if err != nil {
 		return err
 	}
-	if err := r.opt.check(); err != nil {
+	o := invokedAs(r.cmd, *r.opt)
+	if err := o.Check(); err != nil {
 		return r.explain(err)
 	}
-	if r.opt.gate.New { // two builds need the retries to tell a change from what varies
-		r.opt.gate.Retries = gate.DefaultRetries
+	o.Servers.Control = r.control
+	request := running.Replay{
+		Loaded: loaded, OracleGiven: flags.Changed("oracle"), SeedGiven: flags.Changed("seed"),
+		OracleAdopted: slices.Contains(r.adoptedServers, "--oracle"),
 	}
-	return r.run(r.cmd.Context(), cases)
+	return r.explain(request.Run(r.cmd.Context(), o, &r.seen))
 }
 
 func (r *replayer) note(format string, args ...any) {
 	fmt.Fprintln(r.cmd.ErrOrStderr(), safetext.Line(fmt.Sprintf(format, args...)))
-}
-
-// findAll is find, except that it leaves a sheet for two builds to the session, which makes it.
-func (r *replayer) findAll(args []string) ([]*scenario.Case, error) {
-	if len(args) == 1 && isLive(args[0]) && !scenario.IsFile(args[0]) {
-		r.live = liveSelection{wanted: r.opt.gate.New, patterns: args}
-		cases, _, err := r.live.storedCases(scenario.MixesListed)
-		return cases, err
-	}
-	c, err := r.find(args)
-	return []*scenario.Case{c}, err
-}
-
-func (r *replayer) find(args []string) (*scenario.Case, error) {
-	first, last := args[0], args[len(args)-1]
-	var record replay.Record
-	var err error
-	switch {
-	case last == "-" || replay.IsLine(last):
-		line, dir := []byte(last), "."
-		if len(args) == 2 {
-			dir = first
-		}
-		if last == "-" {
-			if line, err = io.ReadAll(io.LimitReader(r.cmd.InOrStdin(), maxInput)); err != nil {
-				return nil, err
-			}
-		}
-		record, err = replay.FindLine(line, dir)
-	case replay.IsEvidence(first):
-		record, err = replay.Find(first, strings.Join(args[1:], ""))
-		if errors.Is(err, replay.ErrNoEvidence) && len(args) == 1 {
-			if c, err := oneCase("replay", first); err == nil { // a directory happens to have the name of a case
-				return c, nil
-			}
-		}
-	case len(args) == 2:
-		return nil, fmt.Errorf("replay: %s is not a directory or a log.jsonl, so it cannot be followed by a name", first)
-	default:
-		return r.findPlain(first)
-	}
-	if err == nil {
-		err = r.adopt(record)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("replay: %w", err)
-	}
-	r.earlier = record.Result(r.opt.gate.Mode)
-	return r.caseOf(record)
-}
-
-// oneCase returns the only case that a pattern matches. command is for the error.
-func oneCase(command, pattern string) (*scenario.Case, error) {
-	cases, err := selectCases([]string{pattern})
-	if err != nil {
-		return nil, err
-	}
-	if len(cases) != 1 {
-		return nil, fmt.Errorf("%s: %s matches %d cases, want one", command, pattern, len(cases))
-	}
-	return cases[0], nil
-}
-
-// findPlain returns the case for a name, a .case file or a raw input.
-func (r *replayer) findPlain(arg string) (*scenario.Case, error) {
-	file, _ := scenario.SplitMix(arg)
-	if _, err := os.Stat(arg); err == nil && !scenario.IsFile(file) {
-		return r.ofInput(arg)
-	}
-	c, err := oneCase("replay", arg)
-	if _, statErr := os.Stat(file); err == nil || !errors.Is(statErr, fs.ErrNotExist) {
-		return c, err
-	}
-	moved, notFound := replay.Moved(arg, strings.Replace(r.opt.gate.Mode, "both", runner.Strict, 1), ".")
-	switch {
-	case notFound == nil:
-		r.note("%s is not here; replaying %s", arg, moved)
-		return r.caseOf(replay.Record{Name: arg, File: moved, Finding: filepath.Base(arg) == filepath.Base(moved)})
-	case scenario.IsFile(file):
-		return nil, fmt.Errorf("replay: %w", notFound)
-	case filepath.IsAbs(arg) || strings.HasPrefix(arg, "."):
-		return nil, fmt.Errorf("replay: %s does not exist", arg)
-	}
-	return nil, err
-}
-
-// caseOf loads the case of a record. The saved copy counts, because this version may have another case of that name, or none.
-func (r *replayer) caseOf(record replay.Record) (*scenario.Case, error) {
-	_, missing := os.Stat(record.File)
-	if record.Finding {
-		if missing != nil {
-			return nil, fmt.Errorf("replay: the case of the finding %s is missing: want %s", record.Name, record.File)
-		}
-		return oneCase("replay", record.File)
-	}
-	named, err := oneCase("replay", record.Name)
-	switch {
-	case missing != nil && err != nil && record.File == "":
-		return nil, fmt.Errorf("replay: the run saved no copy of %s, because it did not fail, and that case is not here", record.Name)
-	case missing != nil && err != nil:
-		return nil, fmt.Errorf("replay: %s is not here, and the run's copy of it is missing: want %s", record.Name, record.File)
-	case missing != nil:
-		return named, nil //nolint:nilerr // without a saved copy, the case of that name is used
-	}
-	saved := catalog.LoadFile(record.File)
-	if err == nil && saved.Err == nil && slices.Equal(scenario.Format(saved), scenario.Format(named)) {
-		return named, nil
-	}
-	pattern := record.File
-	if _, mix := scenario.SplitMix(record.Name); mix != "" && len(saved.Header.Mixes) > 0 {
-		pattern += "@" + mix
-	}
-	if saved, err = oneCase("replay", pattern); err != nil {
-		return nil, err
-	}
-	if len(r.opt.gate.Baselines) > 0 || strings.HasPrefix(r.opt.oracle, string(oracle.SpecRecorded)+":") {
-		// Baselines and recorded answers know the case by its old name.
-		name, _ := scenario.SplitMix(record.Name)
-		if saved.Path, saved.Loose = name, scenario.IsFile(name); !saved.Loose {
-			saved.Path += scenario.Ext
-		}
-	}
-	return saved, nil
 }
 
 // replayFlags returns the definitions by which a recorded command is read.
@@ -285,16 +154,16 @@ func (r *replayer) adopt(record replay.Record) error {
 			words = append(words, "--tls")
 			continue
 		case "new":
-			r.opt.gate.New, words = true, append(words, "--new")
+			r.opt.Rules.New, words = true, append(words, "--new")
 			continue
 		case "allow-additions":
-			r.opt.gate.AllowAdditions, words = true, append(words, "--"+f.Name)
+			r.opt.Rules.AllowAdditions, words = true, append(words, "--"+f.Name)
 			continue
 		case "oracle", "target":
 			if spec, err := oracle.ParseSpec(f.Value); err == nil && spec.Kind == oracle.SpecAddr {
 				return fmt.Errorf("the run used --%s %s; pass that flag yourself, because slotdiff deletes the server's data", f.Name, f.Value)
 			}
-			r.servers = append(r.servers, "--"+f.Name)
+			r.adoptedServers = append(r.adoptedServers, "--"+f.Name)
 		case "baseline":
 			if !r.canAdoptBaseline(f.Value) {
 				continue
@@ -318,7 +187,7 @@ func (r *replayer) adopt(record replay.Record) error {
 
 // canAdoptBaseline reports whether a recorded baseline can be read here, and notifies the user if it cannot.
 func (r *replayer) canAdoptBaseline(name string) bool {
-	err := checkBaseline(name)
+	err := gate.CheckBaseline(name)
 	if err != nil {
 		r.note("the run's baseline is left out, so a difference that it accepts may come first: %v", err)
 	}
@@ -327,8 +196,8 @@ func (r *replayer) canAdoptBaseline(name string) bool {
 
 // explain adds to an error that came before any verdict that the servers were not the user's choice.
 func (r *replayer) explain(err error) error {
-	if _, judged := errors.AsType[*exitError](err); err == nil || judged || r.servers == nil {
+	if err == nil || exit.HasCode(err) || r.adoptedServers == nil {
 		return err
 	}
-	return fmt.Errorf("%w\nthe servers are those of the recorded run; pass %s to name your own", err, strings.Join(r.servers, " or "))
+	return fmt.Errorf("%w\nthe servers are those of the recorded run; pass %s to name your own", err, strings.Join(r.adoptedServers, " or "))
 }

@@ -2,15 +2,15 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/app/running"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -18,17 +18,16 @@ import (
 // This file replays the folders that stand for several inputs: a bug with its variants, and a campaign with its findings.
 
 // replayEach replays the inputs of such a folder until one fails. Any other arguments are replayed as they are.
-func replayEach(cmd *cobra.Command, opt *suiteOptions, args []string, bisect bool) (first error) {
+func replayEach(cmd *cobra.Command, opt *running.Options, args []string, bisect bool) (first error) {
 	inputs := inputsOf(cmd, args, bisect)
 	if inputs == nil {
 		return replayOne(cmd, opt, args, bisect)
 	}
 	for _, input := range inputs {
 		err := replayOne(cmd, opt, []string{input}, bisect)
-		exit, judged := errors.AsType[*exitError](err)
-		switch {
-		case err == nil || judged && exit.code == verdict.ExitOK:
-		case judged && (exit.code == replay.BisectSkip || exit.code == outcome.ExitInconclusive): // another may yet fail
+		switch exit.Code(err) {
+		case outcome.ExitOK:
+		case replay.BisectSkip, outcome.ExitInconclusive: // another may yet fail
 			first = cmp.Or(first, err)
 		default:
 			return err
@@ -55,7 +54,7 @@ func inputsOf(cmd *cobra.Command, args []string, bisect bool) []string {
 }
 
 // replayOne replays one input, and then forgets the flags that it has adopted, because the next input has its own.
-func replayOne(cmd *cobra.Command, opt *suiteOptions, args []string, bisect bool) error {
+func replayOne(cmd *cobra.Command, opt *running.Options, args []string, bisect bool) error {
 	ctx, given, changed := cmd.Context(), *opt, map[string]bool{}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { changed[f.Name] = f.Changed })
 	defer func() {
@@ -63,10 +62,10 @@ func replayOne(cmd *cobra.Command, opt *suiteOptions, args []string, bisect bool
 		cmd.SetContext(ctx)
 		cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Changed = changed[f.Name] })
 	}()
-	r := replayer{cmd: cmd, opt: opt, inputs: map[string]replay.Input{}}
+	r := replayer{cmd: cmd, opt: opt}
 	err := r.replay(args, bisect)
-	if bisect && !wasRerun(err) {
-		return r.forBisect(cmd.Context(), err)
+	if bisect && !exit.IsOfRerun(err) {
+		return r.seen.ForBisect(cmd.Context(), opt.Servers.Target, err)
 	}
 	return err
 }

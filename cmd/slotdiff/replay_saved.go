@@ -2,21 +2,18 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
 // replaySaved replays a trace or a schedule. If it was saved for a bug, it first says whether that very bug is still there.
@@ -26,16 +23,16 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 	}
 	flags := r.cmd.Flags()
 	if s.Fuzzer == "schedule" {
-		if err := refuseServers(flags, s.File); err != nil {
+		if err := r.opt.Servers.RefuseForSimulator(s.File); err != nil {
 			return fmt.Errorf("replay: %w", err)
 		}
 	}
-	if s.Bug.Title != "" || bisect || r.opt.times > 1 {
+	if s.Bug.Title != "" || bisect || r.opt.Times > 1 {
 		s.First = func(ctx context.Context, target *bugs.Target) (done bool, _ error) {
-			answer := r.ask(ctx, target, s.Bug)
-			s.Replayed = r.replayed
+			answer := r.seen.Ask(ctx, target, s.Bug)
+			s.Replayed = r.seen.Replayed
 			out := r.cmd.OutOrStdout()
-			if r.opt.format != "text" {
+			if r.opt.Output.Format != "text" {
 				out = r.cmd.ErrOrStderr()
 			}
 			fmt.Fprintln(out, answer)
@@ -43,7 +40,7 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 		}
 	}
 	ofCollection := replay.IsOfBug(s.File) && !flags.Changed("oracle") && !flags.Changed("new")
-	words := fuzzerFlags(r.cmd, s, bisect && !namesReference(r.opt.oracle) || ofCollection, func(f *pflag.Flag) bool {
+	words := fuzzerFlags(r.cmd, s, bisect && !r.opt.Servers.NamesReference() || ofCollection, func(f *pflag.Flag) bool {
 		comparesTraces := s.Fuzzer == "swarm" && !bisect
 		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" && !comparesTraces // a run repeats these in every replay command
 		return !ofCases && f.Name != "bisect"
@@ -59,15 +56,15 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 		return err
 	}
 	sum, err := f.run()
-	err = exitOf(sum, err)
+	err = fuzzing.ExitError(sum, err)
 	hasFindings := sum != nil && len(sum.Findings)+len(sum.Withheld) > 0
 	switch {
 	case err != nil || bisect || hasFindings:
 		return err
-	case sum == nil && r.replayed.Shows():
-		return exitWith(verdict.ExitDivergence, nil)
+	case sum == nil && r.seen.Replayed.Shows():
+		return exit.Failed(nil)
 	}
-	return r.despitePass(s.File)
+	return r.seen.DespitePass(s.File, false)
 }
 
 // bisectPair runs a finding once on two builds. It leaves the baseline out, which could accept the finding.
@@ -80,41 +77,7 @@ func (r *replayer) bisectPair(s *replay.Saved) error {
 	return runSavedQuietly(r.cmd, s, false, func(sum *campaign.Summary) error {
 		code, line := s.BisectPair(sum)
 		fmt.Fprintln(r.cmd.OutOrStdout(), safetext.Line(line))
-		r.bisected = &code
+		r.seen.Bisected = &code
 		return nil
 	}, "--new", "--execs=1")
-}
-
-// despitePass returns the error for a replay whose report has passed, although the bug is not known to be gone.
-func (r *replayer) despitePass(file string) error {
-	switch {
-	case r.replayed.Shows():
-		return &exitError{verdict.ExitDivergence, errors.New("the finding reproduced at first, so the exit code is 1, although the runs in the report passed")}
-	case r.replayed.IsUntested() && replay.IsOfBug(file):
-		return &exitError{outcome.ExitInconclusive, errors.New(r.replayed.Sentence())}
-	}
-	return nil
-}
-
-// ask finds out whether the target has a bug, and returns a line that says so.
-func (r *replayer) ask(ctx context.Context, target *bugs.Target, b *bugs.Bug) string {
-	times := 0
-	if r.cmd.Flags().Changed("times") {
-		times = r.opt.times
-	}
-	r.replayed = target.Replay(ctx, b, times)
-	return r.replayed.Line()
-}
-
-// demandTarget returns an error if the bug of another server would be tested on the bundled node. A record has no command to take
-// instead, because anyone who can edit it could then run a program.
-func (r *replayer) demandTarget(file string) error {
-	if !replay.IsOfBug(file) || r.cmd.Flags().Changed("target") {
-		return nil
-	}
-	b, err := bugs.ReadFile(file)
-	if err != nil || b.FirstSeen == "" || strings.Contains(b.FirstSeen, ", "+bundled.Product) {
-		return err
-	}
-	return fmt.Errorf("name the server to test, as in --target cmd:./my-server; this bug was found on %s", b.FirstSeen)
 }

@@ -1,28 +1,27 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
-	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/app/regression"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/app/running"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 func runCommand() *cobra.Command {
-	var opt suiteOptions
-	var list bool
-	var mixes, restOf string
-	var profiles, commands []string
-	var notTested untested
-	var phase fuzzPhases
-	var failed failedSelection
+	var opt running.Options
+	var request running.Request
+	var list, onlyFailed bool
 	cmd := &cobra.Command{
 		Use:   "run [PATTERN...]",
 		Short: "Run the test cases on both servers, and compare the answers",
@@ -67,110 +66,87 @@ stands for its fixed bugs.
 		Example: `slotdiff run --new --oracle cmd:./last-release --target cmd:./my-server
   slotdiff run 'redirect/*' --target cmd:./my-server --baseline baseline.txt`,
 		ValidArgsFunction: completeCases,
-		PreRunE: func(cmd *cobra.Command, args []string) error {
-			if !failed.wanted {
-				return nil
+		PreRunE: func(cmd *cobra.Command, args []string) (err error) {
+			if onlyFailed {
+				request.Failed, err = adoptFailed(cmd, args, &opt)
 			}
-			return prefixed("--failed", failed.adopt(cmd, args, &opt))
+			return exit.Prefixed("--failed", err)
 		},
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			defer func() {
-				if !list {
-					err = opt.recordFailure(cmd.Name(), err)
-				}
-			}()
-			m := scenario.Mixes(mixes)
-			if m != scenario.MixesListed && m != scenario.MixesAll {
-				return fmt.Errorf("--mixes %s: want %s or %s", mixes, scenario.MixesListed, scenario.MixesAll)
-			}
-			if err := opt.checkValues(); err != nil {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o := invokedAs(cmd, opt)
+			err := completeRequest(cmd, args, o, &request)
+			switch {
+			case list && err != nil:
 				return err
+			case list:
+				return printSelection(cmd.Context(), o, request)
+			case err == nil:
+				err = running.Run(cmd.Context(), o, request)
 			}
-			if notTested.failUnreached && (opt.shard != "" || restOf != "") {
-				return errors.New("--fail-unreached needs all its cases in one run; leave out --shard and --rest-of")
-			}
-			if failed.wanted {
-				if args, err = failed.patterns(cmd, args, &opt); err != nil {
-					return prefixed("--failed", err)
-				}
-			}
-			regressions := regressionTests{from: cmd}
-			patterns, err := regressions.take(args, &opt)
-			if err != nil {
-				return err
-			}
-			var live liveSelection
-			var cases []*scenario.Case
-			var invalid error
-			if len(patterns) > 0 || len(args) == 0 {
-				live = liveSelection{wanted: opt.gate.New, patterns: patterns, profiles: profiles, commands: commands}
-				if cases, invalid, err = live.storedCases(m); err != nil {
-					return err
-				}
-			}
-			if cases, err = catalog.Sending(cases, commands); err != nil {
-				return prefixed("--command", err)
-			}
-			cases = opt.ofShard(cases)
-			everyProfile := len(args) == 0 && len(profiles) == 0 && len(commands) == 0
-			if everyProfile && restOf != "" { // that run has shown whether they apply
-				own, err := profileCases(true, true)
-				if err != nil {
-					return err
-				}
-				cases, everyProfile = append(cases, own...), false
-			}
-			if err := phase.choose(cmd.Flags(), &opt, len(args) == 0 && len(profiles) == 0); err != nil {
-				return err
-			}
-			if cases, err = live.notRunIn(restOf, cases, &phase.Plans); err != nil {
-				return err
-			}
-			if list {
-				for _, s := range regressions.list {
-					fmt.Fprintln(cmd.OutOrStdout(), regressions.nameOf(s))
-				}
-				return withInvalid(printList(cmd.OutOrStdout(), cases, false), invalid)
-			}
-			if err := checkOutput(opt.junit, opt.out); err != nil {
-				return err
-			}
-			s := newSession(cmd, opt)
-			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
-			s.everyProfile, s.live, s.fuzzers = everyProfile, live, phase
-			s.untested, s.regressions, s.failed = notTested, regressions, failed
-			s.untested.names = everyProfile
-			s.partial = failed.wanted || len(commands) > 0
-			s.allCases = everyProfile && opt.shard == "" && restOf == "" && m == scenario.MixesListed && invalid == nil
-			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)
+			return running.RecordFailure(o, err)
 		},
 	}
-	opt.flags(cmd.Flags())
-	opt.gate.retryFlags(cmd.Flags())
-	opt.selection.flags(cmd.Flags())
-	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
-	opt.gate.newFlag(cmd.Flags())
-	opt.gate.additionsFlag(cmd.Flags())
-	cmd.Flags().StringVar(&opt.base, "base", "", "the git `revision` of the reference; not needed if it was built in a separate checkout")
-	opt.gate.baselineFlag(cmd.Flags())
-	opt.gate.staleFlag(cmd.Flags())
-	opt.gate.updateFlag(cmd.Flags())
-	opt.gate.pruneFlag(cmd.Flags())
-	opt.gate.featureFlags(cmd.Flags())
-	phase.flag(cmd.Flags())
-	notTested.flags(cmd.Flags())
-	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
-	cmd.Flags().StringVar(&restOf, "rest-of", "", "run only the cases and episodes that the run in this `directory` did not get to")
-	cmd.Flags().StringSliceVar(&commands, "command", nil, "run only the cases that send one of these `commands`")
-	cmd.Flags().BoolVar(&failed.wanted, "failed", false, "run the cases that failed last time, with the same servers and flags")
+	runFlags(cmd.Flags(), &opt)
+	retryFlags(cmd.Flags(), &opt.Rules)
+	shardFlags(cmd.Flags(), &opt)
+	cmd.Flags().StringVar(&opt.Servers.Target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
+	newFlag(cmd.Flags(), &opt.Rules)
+	additionsFlag(cmd.Flags(), &opt.Rules)
+	cmd.Flags().StringVar(&opt.Servers.Base, "base", "", "the git `revision` of the reference; not needed if it was built in a separate checkout")
+	baselineFlag(cmd.Flags(), &opt.Rules)
+	staleFlag(cmd.Flags(), &opt.Rules)
+	updateFlag(cmd.Flags(), &opt.Rules)
+	pruneFlag(cmd.Flags(), &opt.Rules)
+	featureFlags(cmd.Flags(), &opt.Rules)
+	episodeFlags(cmd.Flags(), &request.Episodes)
+	untestedFlags(cmd.Flags(), &opt.Untested)
+	cmd.Flags().StringSliceVar(&request.Profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
+	cmd.Flags().StringVar(&request.RestOf, "rest-of", "", "run only the cases and episodes that the run in this `directory` did not get to")
+	cmd.Flags().StringSliceVar(&request.Commands, "command", nil, "run only the cases that send one of these `commands`")
+	cmd.Flags().BoolVar(&onlyFailed, "failed", false, "run the cases that failed last time, with the same servers and flags")
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")
-	cmd.Flags().StringVar(&mixes, "mixes", string(scenario.MixesListed),
+	cmd.Flags().StringVar((*string)(&request.Mixes), "mixes", string(scenario.MixesListed),
 		"mixed clusters to run: listed (those in the case's header) or all (every assignment of servers to nodes)")
 	return cmd
 }
 
+// completeRequest checks the flags of run, and adds the arguments to the request.
+func completeRequest(cmd *cobra.Command, args []string, o running.Options, r *running.Request) error {
+	if r.Mixes != scenario.MixesListed && r.Mixes != scenario.MixesAll {
+		return fmt.Errorf("--mixes %s: want %s or %s", r.Mixes, scenario.MixesListed, scenario.MixesAll)
+	}
+	if err := o.Check(); err != nil {
+		return err
+	}
+	if o.Untested.FailUnreached && (o.Shard != "" || r.RestOf != "") {
+		return errors.New("--fail-unreached needs all its cases in one run; leave out --shard and --rest-of")
+	}
+	if r.Args = args; r.Failed != nil && r.Failed.Named {
+		r.Args = args[1:]
+	}
+	r.Tests = regression.Tests{
+		Find: func(file string) (*replay.Saved, error) { return findSaved(cmd, file) },
+		RunFuzzer: func(s *replay.Saved, alone bool, collect func(*campaign.Summary) error, more ...string) error {
+			return runSavedQuietly(cmd, s, alone, collect, more...)
+		},
+	}
+	return chooseEpisodes(cmd.Flags(), &r.Episodes, o, len(args) == 0 && len(r.Profiles) == 0 && r.Failed == nil)
+}
+
+// printSelection is run --list.
+func printSelection(ctx context.Context, o running.Options, r running.Request) error {
+	selected, err := running.Select(ctx, o, r)
+	if err != nil {
+		return err
+	}
+	for _, name := range selected.Tests.Names() {
+		fmt.Fprintln(o.Output.Stdout, name)
+	}
+	return selection.WithInvalid(printList(o.Output.Stdout, selected.Cases, false), selected.Invalid)
+}
+
 func controlCommand() *cobra.Command {
-	var opt suiteOptions
+	var opt running.Options
 	cmd := &cobra.Command{
 		Use:   "control [PATTERN...]",
 		Short: "Run the cases on two Redis instances to measure noise",
@@ -181,54 +157,18 @@ wait that is too short.
 ` + patternHelp + selectionHelp,
 		Example:           "slotdiff control --times 10",
 		ValidArgsFunction: completeCases,
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			defer func() { err = opt.recordFailure(cmd.Name(), err) }()
-			cases, invalid, err := validCases(args, scenario.MixesListed)
-			if err != nil {
-				return err
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o := invokedAs(cmd, opt)
+			o.Servers.Control = true
+			err := o.Check()
+			if err == nil {
+				err = running.Run(cmd.Context(), o, running.Request{Args: args})
 			}
-			cases = scenario.Files(cases) // without a target, all mixes of a case are the same
-			opt.target = ""
-			if err := opt.check(); err != nil {
-				return err
-			}
-			cases = opt.ofShard(cases)
-			s := newSession(cmd, opt)
-			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
-			s.control, s.everyProfile = true, len(args) == 0
-			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)
+			return running.RecordFailure(o, err)
 		},
 	}
-	opt.flags(cmd.Flags())
-	opt.selection.flags(cmd.Flags())
-	cmd.Flags().IntVar(&opt.times, "times", 1, "run every case `N` times")
+	runFlags(cmd.Flags(), &opt)
+	shardFlags(cmd.Flags(), &opt)
+	cmd.Flags().IntVar(&opt.Times, "times", 1, "run every case `N` times")
 	return cmd
-}
-
-// notRunIn returns the cases that an earlier run, which was stopped, has left, and resumes its episodes. Without a run directory it
-// returns them all.
-func (l *liveSelection) notRunIn(dir string, cases []*scenario.Case, episodes *fuzzphase.Plans) ([]*scenario.Case, error) {
-	if dir == "" {
-		return cases, nil
-	}
-	sum, err := evidence.ReadSummary(dir)
-	if err != nil {
-		return nil, fmt.Errorf("--rest-of: %w", err)
-	}
-	episodes.Resume(sum)
-	switch onlyEpisodes := len(sum.NotRun) == 0 && fuzzphase.HasLeftEpisodes(sum); {
-	case onlyEpisodes && (episodes.Swarm.Searches() || episodes.Bus.Searches()):
-		l.wanted = false
-		return nil, nil
-	case onlyEpisodes:
-		return nil, fmt.Errorf("--rest-of %s: that run has left only episodes of the fuzzers; repeat its arguments", dir)
-	case len(sum.NotRun) == 0:
-		return nil, fmt.Errorf("--rest-of %s: that run got to all its cases", dir)
-	}
-	cases = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return !slices.Contains(sum.NotRun, c.Name()) })
-	if l.rest = sum.NotRun; len(cases) == 0 && !(l.wanted && slices.ContainsFunc(l.rest, isLive)) {
-		return nil, fmt.Errorf("--rest-of %s: none of the cases that it left, such as %s, is selected; repeat that run's arguments",
-			dir, sum.NotRun[0])
-	}
-	return cases, nil
 }

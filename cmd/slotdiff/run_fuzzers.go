@@ -1,36 +1,28 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/app/running"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
 )
 
-// fuzzPhases has the flags for the episodes of fuzz swarm and fuzz bus in a run of two builds.
-type fuzzPhases struct {
-	fuzzphase.Plans
-	// change is [campaign.Env].Change.
-	change string
-}
-
-func (p *fuzzPhases) flag(fl *pflag.FlagSet) {
-	p.Plans = fuzzphase.DefaultPlans()
+// episodeFlags adds the flags for the episodes of fuzz swarm and fuzz bus in a run of two builds.
+func episodeFlags(fl *pflag.FlagSet, p *fuzzphase.Plans) {
+	*p = fuzzphase.DefaultPlans()
 	fl.Uint64Var(&p.Swarm.Episodes, "swarm-episodes", p.Swarm.Episodes, "with --new, add `N` episodes of fuzz swarm to a run of all cases; its shards share them")
 	fl.DurationVar(&p.Swarm.Duration, "swarm-time", 0, "in place of those episodes, search for this long after the cases of the first shard")
 	fl.Uint64Var(&p.Bus.Episodes, "bus-episodes", p.Bus.Episodes, "with --new, add the unsafe cases and `N` episodes of fuzz bus to a run of all cases; its shards share them")
 }
 
-// choose drops a phase unless it was asked for, or the run has all cases. The rest of a stopped run has it too.
-func (p *fuzzPhases) choose(fl *pflag.FlagSet, o *suiteOptions, allCases bool) error {
-	shard, _ := parseShard(o.shard) // it has been checked
+// chooseEpisodes drops a phase unless it was asked for, or the run has all cases. The rest of a stopped run has it too.
+func chooseEpisodes(fl *pflag.FlagSet, p *fuzzphase.Plans, o running.Options, allCases bool) error {
+	shard, _ := selection.ParseShard(o.Shard) // it has been checked
 	p.Swarm.Shard, p.Bus.Shard = shard, shard
 	swarmFlag := "swarm-episodes"
 	switch byTime := fl.Changed("swarm-time"); {
@@ -44,20 +36,12 @@ func (p *fuzzPhases) choose(fl *pflag.FlagSet, o *suiteOptions, allCases bool) e
 	keep := func(plan *fuzzphase.Plan, flag string) error {
 		plan.Asked, plan.AllCases = fl.Changed(flag), allCases
 		switch {
-		case plan.Asked && plan.Searches() && !o.gate.New:
+		case plan.Asked && plan.Searches() && !o.Rules.New:
 			return fmt.Errorf("--%s compares two builds; add --new, or use slotdiff fuzz %s", flag, plan.Name())
-		case !o.gate.New, !allCases && !plan.Asked, plan.Duration > 0 && shard.Index > 0:
+		case !o.Rules.New, !allCases && !plan.Asked, plan.Duration > 0 && shard.Index > 0:
 			plan.Episodes, plan.Duration = 0, 0
 		}
 		return nil
 	}
 	return errors.Join(keep(&p.Swarm, swarmFlag), keep(&p.Bus, "bus-episodes"))
-}
-
-func (s *session) beginFuzzers(ctx context.Context, suite *gate.Suite, cases gate.Run, out report.Printer) fuzzphase.Phases {
-	return fuzzphase.Begin(ctx, s.fuzzers.Plans, fuzzphase.Options{
-		Change: s.fuzzers.change, Probes: s.untested.lines.set, Suite: suite, Cases: cases, Out: out,
-		Campaign:       campaign.Options{FailFlaky: s.gate.FailFlaky, Triage: s.triageOf(suite)},
-		AllowAdditions: s.gate.AllowAdditions, MeasuresCoverage: s.untested.store != nil, Public: evidence.HidesShipped(s.format == "github"),
-	})
 }

@@ -12,13 +12,20 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/app/servers"
 )
 
 // This file translates the flags of replay, reduce and run into those of the fuzzer that runs a saved trace or schedule.
 
 // serverFlags are those that say how the servers are started.
 var serverFlags = []string{"oracle", "target", "new", "upgrade-from", "without", "topology-hook", "tls", "fault"}
+
+// findSaved returns the trace or the schedule that the arguments of a command name, or nil.
+func findSaved(from *cobra.Command, args ...string) (*replay.Saved, error) {
+	return replay.FindSaved(args, from.Flags().Changed("target"), replayFlags)
+}
 
 // fuzzerFlags returns the flags for the fuzzer: the recorded ones, and those of the user's that it is to get. With alone, a file that needs no
 // reference gets none.
@@ -49,7 +56,7 @@ func fuzzerFlags(from *cobra.Command, s *replay.Saved, alone bool, passes func(*
 		}
 	})
 	if alone {
-		words = append(words, "--oracle="+noOracle)
+		words = append(words, "--oracle="+servers.None)
 	}
 	return words
 }
@@ -57,7 +64,7 @@ func fuzzerFlags(from *cobra.Command, s *replay.Saved, alone bool, passes func(*
 // fuzzerOf returns the fuzzer of a file, with its flags parsed.
 func fuzzerOf(from *cobra.Command, s *replay.Saved, flags []string) (*fuzzer, error) {
 	f := newFuzzer(s.Fuzzer, from)
-	f.flags.saved = s
+	f.opt.Saved = s
 	if err := f.ParseFlags(flags); err != nil {
 		return nil, fmt.Errorf("%s: %w; this file is replayed by another command, so give only the flags in slotdiff help fuzz %s", from.Name(), err, s.Fuzzer)
 	}
@@ -81,10 +88,10 @@ func runSavedQuietly(from *cobra.Command, s *replay.Saved, alone bool, collect f
 		return err
 	}
 	f.SetOut(io.Discard)
-	f.flags.quiet = true
+	f.opt.Quiet = true
 	sum, err := f.run()
 	if collect != nil && sum != nil && sum.ExitCode != verdict.ExitUsage {
 		return collect(sum)
 	}
-	return exitOf(sum, err)
+	return fuzzing.ExitError(sum, err)
 }

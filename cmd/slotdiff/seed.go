@@ -38,7 +38,7 @@ func (v *seedValue) Set(text string) (err error) {
 	return nil
 }
 
-// announceSeed prints a seed that was drawn. It also puts it into the command line, which reports quote and [isolate] runs again.
+// announceSeed prints a seed that was drawn. It also puts it into the command line, which reports quote and [servers.Isolate] runs again.
 func announceSeed(cmd *cobra.Command, _ []string) error {
 	flag := cmd.Flag("seed")
 	if flag == nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/pack"
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/app/packreplay"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
@@ -37,7 +37,7 @@ and scenario ran in both modes. Needs a checkout and the go command, but not Red
 			}
 			w := cmd.OutOrStdout()
 			if len(problems) > 0 {
-				return &exitError{verdict.ExitDivergence, errors.New("verify-pack:\n  " + strings.Join(problems, "\n  "))}
+				return exit.Failed(errors.New("verify-pack:\n  " + strings.Join(problems, "\n  ")))
 			}
 			fmt.Fprintf(w, "%d files are intact and match this source\n", len(contract.PackFiles()))
 			if !replay {
@@ -45,7 +45,7 @@ and scenario ran in both modes. Needs a checkout and the go command, but not Red
 			}
 			for _, line := range contract.ReplayCommands() {
 				if err := packreplay.Run(cmd.Context(), w, line); err != nil {
-					return &exitError{verdict.ExitDivergence, fmt.Errorf("verify-pack: %w", err)}
+					return exit.Failed(fmt.Errorf("verify-pack: %w", err))
 				}
 			}
 			return nil

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // Hit is a difference with its cause and its case.
@@ -38,7 +39,7 @@ func (s *Summary) BetweenReleases() bool {
 	if !s.Live || s.Oracle == nil || s.Target == nil || s.Command == "control" || lacks {
 		return false
 	}
-	return s.Policy.OnlyNew || s.Oracle.Product == s.Target.Product
+	return refkind.OfStored(s.Oracle, s.Policy) == refkind.OtherBuild || s.Oracle.Product == s.Target.Product
 }
 
 // many is the most commands, or cases, that an entry lists or distinguishes one by one.

@@ -33,6 +33,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -144,7 +145,7 @@ func meaning(o Options) string {
 	switch {
 	case o.Command == "control":
 		return "A second reference acts as the target, so any difference is a bug in the harness or the case."
-	case o.Policy.OnlyNew && o.Oracle != nil:
+	case refkind.OfStored(o.Oracle, o.Policy) == refkind.OtherBuild && o.Oracle != nil:
 		return fmt.Sprintf("%s against %s, both live.", target, o.Oracle.Short())
 	case o.Oracle == nil:
 		return fmt.Sprintf("%s against recorded answers (%s), without a live reference.", target, referenceName(o))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file shows the new commands, directives and fields of a build, apart from its changes.
@@ -52,7 +53,7 @@ func additionLines(s *evidence.Summary, quote func(string) string) (lines []stri
 	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
 		lines = append(lines, fmt.Sprintf("%s: %s.", plural(len(byKind[kind]), "new "+kind), strings.Join(firstItems(byKind[kind], maxAlso, quote), ", ")))
 	}
-	if fails && s.Policy.OnlyNew {
+	if fails && refkind.OfStored(s.Oracle, s.Policy) == refkind.OtherBuild {
 		lines = append(lines, quote("--allow-additions")+" lets new commands, directives and fields pass.")
 	}
 	return lines

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 var (
@@ -26,7 +27,7 @@ func obstacle(s *evidence.Summary) string {
 	if s.Campaign != nil {
 		return ""
 	}
-	if !s.Policy.OnlyNew || !stops && 2*lostIn(s.Outcomes) <= s.Outcomes.Steps.Total() {
+	if refkind.OfStored(s.Oracle, s.Policy) != refkind.OtherBuild || !stops && 2*lostIn(s.Outcomes) <= s.Outcomes.Steps.Total() {
 		return ""
 	}
 	advice := map[*evidence.CaseEntry]string{}

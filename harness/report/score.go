@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // scored reports whether a run is shown with the score of its profiles. One case has no score worth a table.
@@ -49,7 +50,7 @@ func toImplement(sum *evidence.Summary, cause string) string {
 
 // scoreText is the score as a table for the terminal. It says little about two builds, so there it takes -v.
 func scoreText(s *evidence.Summary, opts Options) string {
-	if !scored(s) || s.Policy.OnlyNew && !opts.Verbose {
+	if !scored(s) || refkind.OfStored(s.Oracle, s.Policy) == refkind.OtherBuild && !opts.Verbose {
 		return ""
 	}
 	if !opts.forScripts() {

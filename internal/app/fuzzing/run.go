@@ -1,97 +1,141 @@
+// Package fuzzing runs a campaign in the same five phases as package running does a run. Package campaign schedules the episodes, and the
+// judge rules on their findings.
+//
+// Invariant: a server's failure is judged even if it keeps the engine from being made.
 package fuzzing
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
 )
 
-// Fuzzer says how to make an engine.
-type Fuzzer struct {
-	Name string
-	// Features are those that it tests. One that the target lacks fails the campaign, unless that is accepted.
-	Features feature.Set
-	New      func(context.Context, campaign.Env) (campaign.Engine, error)
-	// Prepare is called once the engine is made, and may change the options. If it returns done, no campaign runs.
-	Prepare func(campaign.Engine, campaign.Env, *campaign.Options) (done bool, _ error)
-}
-
-// Run runs a campaign with the user's options. began is when the user's time started. The summary is nil if no campaign has run.
-func (s *Setup) Run(ctx context.Context, f Fuzzer, opts campaign.Options, began time.Time) (_ *campaign.Summary, err error) {
-	s.complete(ctx, &opts) // before the holds are added, so that triage sees only the reference's bugs
-	env := s.Env
-	if env.Target != nil {
-		if opts.Untested, err = env.Without(s.Baseline.Lists(), s.Target); err != nil {
-			return nil, fmt.Errorf("fuzz %s: %w", f.Name, err)
-		}
-	}
-	eng, err := f.New(ctx, env)
-	if err != nil {
-		if opts.Resume != "" || register.Of(env.Oracle, env.Target).Unruled() == nil {
-			return nil, err
-		}
-		eng, f = failedEngine{f.Name, err}, Fuzzer{}
-	}
-	if c, ok := eng.(io.Closer); ok {
-		defer func() { err = errors.Join(err, c.Close()) }()
-	}
-	if env.OnlyNew { // only the reference may narrow a campaign
-		f.Features |= env.Server.Lacks &^ env.Reference.Lacks
-	}
-	opts.Lacks = env.Lacking(f.Features)
+// Run runs the campaign of one fuzzer. The summary is nil if none has started. [ExitError] combines both results.
+func Run(ctx context.Context, o Options, f Fuzzer) (sum *campaign.Summary, err error) {
 	if f.Prepare != nil {
-		if done, err := f.Prepare(eng, env, &opts); done {
-			return nil, err
+		if err := f.Prepare(ctx); err != nil {
+			return nil, exit.Prefixed("fuzz "+f.Name, err)
 		}
+		defer func() { err = errors.Join(err, f.Release()) }()
 	}
-	opts.Duration, opts.SetUp = afterSetUp(opts.Duration, time.Since(began))
-	return campaign.Run(ctx, eng, opts)
-}
-
-// complete adds the options that follow from the sides.
-func (s *Setup) complete(ctx context.Context, opts *campaign.Options) {
-	env, t := &s.Env, &opts.Triage
-	opts.Target, opts.Corpus, opts.Own = s.Target, s.corpus, s.own
-	t.Oracle, t.Target, t.Probed = env.Oracle, env.Target, env.Probed()
-	t.Baseline, t.Quirks, t.Bugs = env.Baseline, env.Quirks, env.Bugs
-	t.OnlyNew, t.Unrecorded = env.OnlyNew, env.Unrecorded
-	t.AllowNet, t.Flags = loopback.In(ctx).Nets(), append(t.Flags, transport.Flags(ctx)...)
-	if env.OnlyNew {
-		t.Flags = append(t.Flags, "--new")
+	c, err := selectEpisodes(o) // the shard, and the bugs that are known
+	if err != nil {
+		return nil, exit.Prefixed("fuzz "+f.Name, err)
 	}
-	if env.Oracle != nil {
-		t.Memory.Build, t.Memory.Inherited = gate.BuildOf(env.Oracle.Identity()), s.inherited
+	defer func() {
+		if sum == nil && o.combined == nil {
+			err = c.recordFailure(f.Name, err)
+		}
+	}()
+
+	ctx, r, err := open(ctx, c, f) // the baselines, the servers and the seed cases
+	if err != nil {
+		return nil, exit.Prefixed("fuzz "+f.Name, err)
 	}
-	if s.isLimited() {
-		opts.Serial, t.Parallel = true, 1
+	defer func() { err = errors.Join(err, r.close()) }()
+
+	if sum, err = execute(ctx, r, f); sum == nil { // the episodes, and the judge's rulings on their findings
+		return nil, err
 	}
+	return sum, errors.Join(err, rule(r, sum), publish(r, sum))
 }
 
-// afterSetUp charges a slow set-up to the campaign's duration, of which it leaves at least a third. It returns the rest of both.
-func afterSetUp(duration, setUp time.Duration) (time.Duration, time.Duration) {
-	const usual = 2 * time.Second
-	charged := min(max(0, setUp-usual), duration*2/3)
-	return duration - charged, setUp - charged
+// ExitError returns the error that carries the exit code of a campaign, or nil. Both arguments may be nil.
+func ExitError(sum *campaign.Summary, err error) error {
+	if sum == nil {
+		return err
+	}
+	return exit.After(sum.ExitCode, err)
 }
 
-// failedEngine stands for an engine that could not be made. Its campaign only has the failures of the probes judged.
-type failedEngine struct {
-	name string
-	why  error
+// selected is the result of the first phase.
+type selected struct {
+	Options
+	shard campaign.Shard
+	bugs  *bugs.Collection
+	// began is when the user's time started.
+	began time.Time
 }
 
-func (e failedEngine) Name() string { return e.name }
-
-func (e failedEngine) Episode(context.Context, uint64) (campaign.Stats, []triage.Candidate, error) {
-	return campaign.Stats{}, nil, e.why
+// selectEpisodes is the first phase. Without --bugs, a campaign has a collection in memory.
+func selectEpisodes(o Options) (c selected, err error) {
+	c = selected{Options: o, began: time.Now()}
+	if c.shard, err = o.check(); err != nil {
+		return c, err
+	}
+	switch {
+	case o.combined != nil:
+		c.bugs = o.combined.bugs
+	case o.BugsDir == "":
+		c.bugs = bugs.InMemory(o.FailuresOnly)
+	case o.Servers.Control:
+		return c, errors.New("--control must find nothing; remove --bugs")
+	default:
+		if c.bugs, err = bugs.Load(o.BugsDir, o.FailuresOnly, o.ReplayOfBug); err != nil {
+			return c, fmt.Errorf("--bugs: %w", err)
+		}
+		return c, reporting.Writable("--bugs", o.BugsDir, true)
+	}
+	return c, nil
 }
+
+// recordFailure notes why a shard could not start, or merge would take an earlier result for this shard's. It returns the error to report.
+func (c selected) recordFailure(engine string, err error) error {
+	if err == nil || c.shard.Count == 1 || c.Resume != "" {
+		return err
+	}
+	return errors.Join(err, campaign.RecordFailure(c.Output.Dir, engine, c.shard, err))
+}
+
+// rule is the fourth phase. It stores the judge's rulings for later campaigns: new differences where --update-baseline or --learn says, and
+// unclear findings in the collection. The summary has its exit code already.
+func rule(r *opened, sum *campaign.Summary) error {
+	var unsaved error
+	if r.setup != nil { // each turn of a combined campaign has saved its own
+		unsaved = r.saveDifferences(sum)
+	}
+	if !r.concludes() {
+		return unsaved
+	}
+	return errors.Join(unsaved, exit.Prefixed("--bugs", r.bugs.KeepUnclear(sum)))
+}
+
+func (r *opened) saveDifferences(sum *campaign.Summary) error {
+	note, err := r.setup.Baseline.WriteFindings()
+	if r.Learn {
+		var file string
+		var n int
+		file, n, err = campaign.Learn(baseline.Dir, r.setup.Target, sum.Learnable())
+		note = fmt.Sprintf("added %d differences to %s; review each, add its reason, and change new to ok", n, file)
+	}
+	if err == nil && note != "" {
+		fmt.Fprintln(r.Output.Stderr, note)
+	}
+	return err
+}
+
+// publish is the fifth phase. The summary has been printed. Nobody may read the summary of an interrupted campaign, so its bugs stay new.
+func publish(r *opened, sum *campaign.Summary) error {
+	if !r.concludes() {
+		return nil
+	}
+	err := sum.OmitShipped()
+	if reporting.HasJobSummary() {
+		run, unread := sum.JobSummary()
+		err = errors.Join(err, unread, reporting.WriteJobSummary(run))
+	}
+	if sum.Interrupted {
+		return err
+	}
+	return errors.Join(err, exit.Prefixed("--bugs", r.bugs.Reported()))
+}
+
+// concludes is false if a combined campaign or another command publishes the results.
+func (o Options) concludes() bool { return o.combined == nil && !o.Quiet }

@@ -1,12 +1,10 @@
-// Package fuzzing prepares and runs the campaign of one fuzzer on sides that are open. The command parses the flags and prints.
-//
-// Invariant: a server's failure is judged even if it keeps the engine from being made.
 package fuzzing
 
 import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -14,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
@@ -23,13 +22,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Setup is what a campaign tests, and the cases that it starts from.
-type Setup struct {
+// setup is what a campaign tests, and the cases that it starts from.
+type setup struct {
 	Env    campaign.Env
 	Target oracle.Identity
 	// Baseline is never nil, unlike that of Env.
@@ -40,8 +40,8 @@ type Setup struct {
 	inherited map[string]bool
 }
 
-// InProcess returns the setup for an engine that tests the bundled node inside this process.
-func InProcess(ctx context.Context, o gate.Options) (*Setup, error) {
+// inProcess returns the setup for an engine that tests the bundled node inside this process.
+func inProcess(ctx context.Context, o gate.Options) (*setup, error) {
 	if transport.In(ctx) != nil {
 		return nil, errors.New("the bundled node has no TLS; with --tls, name a server with --target")
 	}
@@ -51,12 +51,12 @@ func InProcess(ctx context.Context, o gate.Options) (*Setup, error) {
 	}
 	target := oracle.Identity{Product: bundled.Product, How: oracle.Bundled}
 	rules.Baseline.BindForFuzzing(target)
-	return &Setup{Env: campaign.Env{Baseline: rules.Baseline}, Target: target, Baseline: rules.Baseline}, nil
+	return &setup{Env: campaign.Env{Baseline: rules.Baseline}, Target: target, Baseline: rules.Baseline}, nil
 }
 
-// OnServers returns the setup for open sides, without seed cases. parallel is the user's flag, and may be zero.
-func OnServers(suite *gate.Suite, parallel int) (_ *Setup, err error) {
-	s := &Setup{Env: EnvOf(suite), Target: gate.WithDigest(suite.Target.Identity()), Baseline: suite.Baseline}
+// onServers returns the setup for open sides, without seed cases. parallel is the user's flag, and may be zero.
+func onServers(suite *gate.Suite, parallel int) (_ *setup, err error) {
+	s := &setup{Env: EnvOf(suite), Target: gate.WithDigest(suite.Target.Identity()), Baseline: suite.Baseline}
 	if s.isLimited() && parallel > 1 {
 		return nil, errors.New("--parallel does not work with an addr: server, because slotdiff cannot start more of it")
 	}
@@ -84,15 +84,37 @@ func EnvOf(suite *gate.Suite) campaign.Env {
 	return env
 }
 
+// ReferenceKind returns the kind of an engine's reference.
+func ReferenceKind(env campaign.Env) refkind.Kind { return refkind.OfFuzzer(env.Oracle, env.OnlyNew) }
+
+// complete adds the options that follow from the sides.
+func (s *setup) complete(ctx context.Context, opts *campaign.Options) {
+	env, t := &s.Env, &opts.Triage
+	opts.Target, opts.Corpus, opts.Own = s.Target, s.corpus, s.own
+	t.Oracle, t.Target, t.Probed = env.Oracle, env.Target, env.Probed()
+	t.Baseline, t.Quirks, t.Bugs = env.Baseline, env.Quirks, env.Bugs
+	t.OnlyNew, t.Unrecorded = env.OnlyNew, env.Unrecorded
+	t.AllowNet, t.Flags = loopback.In(ctx).Nets(), append(t.Flags, transport.Flags(ctx)...)
+	if ReferenceKind(s.Env) == refkind.OtherBuild {
+		t.Flags = append(t.Flags, "--new")
+	}
+	if env.Oracle != nil {
+		t.Memory.Build, t.Memory.Inherited = gate.BuildOf(env.Oracle.Identity()), s.inherited
+	}
+	if s.isLimited() {
+		opts.Serial, t.Parallel = true, 1
+	}
+}
+
 // isLimited reports whether slotdiff cannot start further servers of a side.
-func (s *Setup) isLimited() bool {
+func (s *setup) isLimited() bool {
 	_, reference := s.Env.Oracle.(oracle.Limited)
 	_, target := s.Env.Target.(oracle.Limited)
 	return reference || target
 }
 
-// LoadSeeds reads the cases of the suite, and those in the user's corpusDir unless that is empty.
-func (s *Setup) LoadSeeds(corpusDir string) error {
+// loadSeeds reads the cases of the suite, and those in the user's corpusDir unless that is empty.
+func (s *setup) loadSeeds(corpusDir string) error {
 	cases, err := builtInSeeds(s.Env.Oracle)
 	if err != nil {
 		return err
@@ -132,4 +154,11 @@ func builtInSeeds(reference oracle.Driver) ([]*scenario.Case, error) {
 func CaseTarget(suite *gate.Suite) *bugs.Target {
 	env := EnvOf(suite)
 	return bugs.TargetForCases(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed()})
+}
+
+// Reduce shrinks a case for as long as it fails in the same way on open sides, or until the budget is spent.
+func Reduce(ctx context.Context, suite *gate.Suite, c *scenario.Case, seed uint64, budget time.Duration) (*triage.Group, *scenario.Case, error) {
+	env := EnvOf(suite)
+	t := triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), OnlyNew: env.OnlyNew, ReduceBudget: budget})
+	return t.Reduce(ctx, triage.Candidate{Case: c, Seed: seed})
 }

@@ -1,6 +1,18 @@
 package replay
 
-import "github.com/slotdiff/slotdiff/fuzz/bugs"
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/oracle"
+)
 
 // The exit codes of git bisect run.
 const (
@@ -19,4 +31,46 @@ func BisectCode(r *bugs.Result) int {
 		return BisectGood
 	}
 	return BisectSkip
+}
+
+// ForBisect translates the result of a replay for git bisect run, to which the usual codes 2 and 3 would mean "bad". target is the
+// value of --target.
+func (s *Seen) ForBisect(ctx context.Context, target string, err error) error {
+	code, c := BisectSkip, s.Confirmation
+	switch {
+	case ctx.Err() != nil:
+		code = BisectAbort
+	case s.Bisected != nil:
+		code = *s.Bisected
+	case s.Replayed != nil:
+		code = BisectCode(s.Replayed)
+	case s.Results == nil && !isUnusable(target, err): // it would be the same for every commit
+		code = BisectAbort
+	case c != nil && (c.Shown || slices.ContainsFunc(s.Results, c.ShownBy)):
+		code = BisectBad
+	case c != nil && c.Reached, c == nil && err == nil:
+		code = BisectGood
+	case c == nil && slices.ContainsFunc(s.Results, func(r *verdict.Result) bool { return r.Verdict == verdict.Fail }):
+		code = BisectBad
+	}
+	return exit.ForBisect(code, err)
+}
+
+// isUnusable reports whether an error says that a target, which was named correctly, does not start or fails a probe.
+func isUnusable(target string, err error) bool {
+	if e, ok := errors.AsType[*sides.FlagError](err); ok {
+		spec, err := oracle.ParseSpec(target)
+		return e.Flag == "--target" && err == nil && spec.Kind != oracle.SpecRecorded
+	}
+	_, failsProbe := errors.AsType[gate.ProbeError](err)
+	return failsProbe || errors.Is(err, clock.ErrOnlyTargetIsReal)
+}
+
+// AbortBisect makes git bisect stop at an error that came before a replay with --bisect could start, such as a wrong argument.
+func AbortBisect(args []string, err error) error {
+	bisects := slices.ContainsFunc(args, func(arg string) bool { return arg == "--bisect" || arg == "--bisect=true" })
+	if bisects && err != nil && !exit.HasCode(err) {
+		return exit.ForBisect(BisectAbort, err)
+	}
+	return err
 }

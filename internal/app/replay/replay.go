@@ -1,5 +1,5 @@
 // Package replay finds the case and the flags for "slotdiff replay" in the evidence of a run or a campaign, wherever that has been
-// moved, turns the raw inputs of other fuzzers into cases, and confirms findings. The replay itself is left to package gate.
+// moved, turns the raw inputs of other fuzzers into cases, and confirms findings. The replay itself is left to package running.
 package replay
 
 import (

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // A case ends at its first difference, unless a baseline accepts that or is being updated. Between two releases that would hide the changes
@@ -17,7 +18,7 @@ import (
 
 // runAll is [runner.RunAll], with the later differences of the cases that failed between two releases.
 func (s *Suite) runAll(ctx context.Context, cases []*scenario.Case, cfg runner.Config, parallel int, ev runner.Events) []*verdict.Result {
-	if cfg.FailFast || cfg.Oracle == nil || cfg.Probed == nil || cfg.OnlyNew || cfg.Oracle.Identity().Product != cfg.Target.Identity().Product {
+	if cfg.FailFast || cfg.Probed == nil || s.ReferenceKind() != refkind.Trusted || cfg.Oracle.Identity().Product != cfg.Target.Identity().Product {
 		return runner.RunAll(ctx, cases, cfg, parallel, ev)
 	}
 	var stopped []*scenario.Case

@@ -10,11 +10,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // TestsTLS reports whether a run of all cases gains those about TLS. The reference decides, and the summary says if it lacks TLS.
 func (s *Suite) TestsTLS(ctx context.Context) bool {
-	if !s.opts.New || s.Baseline.Predates().Has(checks.Inputs) {
+	if s.ReferenceKind() != refkind.OtherBuild || s.Baseline.Predates().Has(checks.Inputs) {
 		return false
 	}
 	ctx = slowdown.With(ctx, s.Slowdown())
@@ -39,7 +40,7 @@ func (s *Suite) SkipStrayFailure(res *verdict.Result, inProbe bool) (why string)
 	if res.Verdict == verdict.Known {
 		return ""
 	}
-	if narrowed := len(s.opts.Baselines) > 0 || s.opts.Without != 0; narrowed && !s.opts.New && inProbe {
+	if narrowed := len(s.opts.Baselines) > 0 || s.opts.Without != 0; narrowed && s.ReferenceKind() != refkind.OtherBuild && inProbe {
 		why = "a probe ignores --baseline and --without"
 	} else {
 		why = s.Baseline.Skip(res.Case)
@@ -68,7 +69,7 @@ func (s *Suite) predated() checks.Set {
 	if s.Oracle == nil {
 		off &^= checks.Snapshots | checks.FuzzFacts
 	}
-	if !s.opts.New {
+	if s.ReferenceKind() != refkind.OtherBuild {
 		off &^= checks.OfTwoBuilds
 	}
 	return off

@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // Accepting repeats the cases in which two builds differ, as an update of the baseline would run them: a case that is accepted can show
@@ -20,7 +21,7 @@ func (s *Suite) Accepting(ctx context.Context, cases []*scenario.Case, r Run, ou
 			}
 		}
 	}
-	if !s.opts.New || len(differs) == 0 || out.NotRun != nil || r.FailFast || r.MaxTime > 0 && r.MaxTime <= took {
+	if s.ReferenceKind() != refkind.OtherBuild || len(differs) == 0 || out.NotRun != nil || r.FailFast || r.MaxTime > 0 && r.MaxTime <= took {
 		return nil
 	}
 	again := Run{Seed: r.Seed, Parallel: r.Parallel, MaxTime: max(0, r.MaxTime-took), Added: r.Added, Extend: r.Extend, Skip: func(c *scenario.Case) string {

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -91,8 +92,8 @@ func (s *Suite) failsHere(b *bugs.Bug) string {
 // that has never made a run inconclusive.
 func (s *Suite) nameKnownFault(r *verdict.Result) {
 	b, ruling := s.knownFaultOf(r), r.Ruling()
-	if b == nil || s.opts.New || ruling != outcome.Inherited && ruling != outcome.Fixed ||
-		r.Counts().ExitCode(outcome.Policy{OnlyNew: true}) != outcome.ExitOK {
+	if b == nil || s.ReferenceKind() == refkind.OtherBuild || ruling != outcome.Inherited && ruling != outcome.Fixed ||
+		r.Counts().ExitCode(refkind.OtherBuild.ExitPolicy()) != outcome.ExitOK {
 		return
 	}
 	r.Steps = slices.DeleteFunc(r.Steps, func(st verdict.Step) bool { return st.Outcome == ruling })

@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -131,7 +132,7 @@ func (s *Suite) bindForFuzzing() {
 		id.Product = bundled.Product
 	}
 	s.Baseline.Against(s.Reference)
-	if s.opts.New && !s.IsRecordedBuild() {
+	if s.ReferenceKind() == refkind.OtherBuild && !s.IsRecordedBuild() {
 		s.Baseline.SendKnownBugs()
 	}
 	s.Baseline.BindForFuzzing(id)
@@ -139,6 +140,9 @@ func (s *Suite) bindForFuzzing() {
 
 // Context returns the context in which to ask the sides about themselves; see [feature.Of] and [feature.Start].
 func (s *Suite) Context(ctx context.Context) context.Context { return feature.With(ctx, &s.probes) }
+
+// ReferenceKind returns the kind of the sides' reference. Unless the rules compare two builds, a live one is trusted.
+func (s *Suite) ReferenceKind() refkind.Kind { return refkind.Of(s.Oracle, s.opts.New) }
 
 // Slowdown is how many times longer than usual the suite waits for its servers.
 func (s *Suite) Slowdown() int {
@@ -279,7 +283,7 @@ func (s *Suite) config(r Run) runner.Config {
 		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(), Listed: s.Baseline.ListsAll,
 		OldChecks: s.Baseline.Predates().Has(checks.Strict), OnlyNew: s.opts.New,
 		Beyond: func(c *scenario.Case) (string, outcome.Outcome) {
-			if why, reason := s.beyondReference(c); why != "" || !r.SkipSlow || s.opts.New {
+			if why, reason := s.beyondReference(c); why != "" || !r.SkipSlow || s.ReferenceKind() == refkind.OtherBuild {
 				return why, reason
 			}
 			return s.tooSlow(c), outcome.TooSlow

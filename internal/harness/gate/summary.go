@@ -138,6 +138,9 @@ func (g *Gate) CheckMerged(sum *evidence.Summary, all []*scenario.Case) (notes [
 	return append(notes, written...), errors.Join(err, unwritten)
 }
 
+// ErrStale is in the error of [Suite.Summarize] and [Gate.CheckMerged] if a baseline fails [Options].FailStale.
+var ErrStale = errors.New("--fail-stale: stale baseline entries")
+
 // checkBaseline records which entries the summary uses, and applies FailStale.
 func (g *Gate) checkBaseline(sum *evidence.Summary, fullRun bool) error {
 	g.Baseline.Account(sum)
@@ -145,8 +148,7 @@ func (g *Gate) checkBaseline(sum *evidence.Summary, fullRun bool) error {
 	if !g.opts.FailStale || g.opts.Prune || n == 0 {
 		return nil
 	}
-	sum.Fail(verdict.ExitDivergence)
-	return fmt.Errorf("--fail-stale: stale baseline entries: %d", n)
+	return fmt.Errorf("%w: %d", ErrStale, n)
 }
 
 // NotRunText names the first few cases that did not run.

@@ -16,16 +16,8 @@ func Public(o outcome.Outcome, reference refkind.Kind, onReference bool) bool {
 	return !onReference && (ofTarget && reference.IsLive() || o == outcome.Accepted)
 }
 
-// Private is [PrivateLines] for a trusted reference if isLive is set, and otherwise for a recording.
-func Private(r register.Register, res *verdict.Result, isLive bool) []int {
-	if isLive {
-		return PrivateLines(r, res, refkind.Trusted)
-	}
-	return PrivateLines(r, res, refkind.Recorded)
-}
-
-// PrivateLines returns the lines of a case whose failures are not [Public]. Zero stands for its end.
-func PrivateLines(r register.Register, res *verdict.Result, reference refkind.Kind) (lines []int) {
+// Private returns the lines of a case whose failures are not [Public]. Zero stands for its end.
+func Private(r register.Register, res *verdict.Result, reference refkind.Kind) (lines []int) {
 	if NotPassed(res) || res.Verdict == verdict.Known { // in a mixed cluster, only the register says whose server has failed
 		for _, row := range r.Reference.On(res.Case) {
 			if st := stepAt(res, row.Step); st != nil && st.Verdict != verdict.Pass {

@@ -39,6 +39,14 @@ func OfFuzzer(reference oracle.Driver, onlyNew bool) Kind {
 	return OfLive(onlyNew)
 }
 
+// OfStored returns the kind that a summary records. reference is nil if no live one has run.
+func OfStored(reference *oracle.Identity, p outcome.Policy) Kind {
+	if reference == nil && !p.OnlyNew {
+		return Recorded
+	}
+	return OfLive(p.OnlyNew)
+}
+
 // OfLive returns the kind of a reference that is known to be a live server.
 func OfLive(onlyNew bool) Kind {
 	if onlyNew {

@@ -1,4 +1,4 @@
-package main
+package servers
 
 import (
 	"context"
@@ -11,27 +11,18 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	"github.com/slotdiff/slotdiff/internal/base/netns"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
-// rerunError carries the exit code of a command that has run again in a network namespace, even if that code is 0. The second process
-// has done all the work and printed the result, so callers return this error as it is.
-type rerunError struct{ exitError }
-
-func (e *rerunError) Unwrap() error { return &e.exitError }
-
-func wasRerun(err error) bool {
-	_, ok := errors.AsType[*rerunError](err)
-	return ok
-}
-
-// isolate runs the whole command again in a network namespace if a case names an address beyond loopback, and returns the result as a
-// [rerunError]. In the namespace it returns a context that allows every address. Where no namespace is possible it says why and
+// Isolate runs the whole command again in a network namespace if a case names an address beyond loopback, and returns the result as an
+// error of [exit.OfRerun]. In the namespace it returns a context that allows every address. Where no namespace is possible it says why and
 // returns ctx, and the runner refuses those cases. servers are the values of --oracle and --target.
-func isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, servers ...string) (context.Context, error) {
+func Isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, servers ...string) (context.Context, error) {
 	var specs []oracle.Spec
 	for _, text := range servers {
 		if spec, err := oracle.ParseSpec(text); err == nil { // opening the server reports the error
@@ -48,14 +39,14 @@ func isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, serve
 	if !slices.ContainsFunc(list, func(c *scenario.Case) bool { return runner.StaysLocal(c, guard) != nil }) {
 		return ctx, nil
 	}
-	err := prepareIsolation(ctx, specs, lineWriter(stderr))
+	err := prepareIsolation(ctx, specs, reporting.Lines(stderr))
 	if err == nil {
 		var code int
 		if code, err = netns.Rerun(ctx); err == nil {
-			return ctx, &rerunError{exitError{code, nil}}
+			return ctx, exit.OfRerun(code, nil)
 		}
 		if !errors.Is(err, netns.ErrUnavailable) {
-			return ctx, &rerunError{exitError{exitCode(err), err}}
+			return ctx, exit.OfRerun(exit.Code(err), err)
 		}
 	}
 	fmt.Fprintf(stderr, "cases that name addresses beyond loopback are refused, because they cannot be isolated: %v\n", err)

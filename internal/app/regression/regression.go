@@ -1,17 +1,15 @@
-package main
+// Package regression runs the traces, schedules and bugs among the arguments of run as regression tests. Their results join those of the cases.
+package regression
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -20,23 +18,39 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
+	"github.com/slotdiff/slotdiff/internal/app/servers"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// regressionTests are the traces, schedules and bugs among the arguments of run.
-type regressionTests struct {
-	from *cobra.Command
+// Tests are the regression tests of one run. The zero value has none, and can take none.
+type Tests struct {
+	// Find is [replay.FindSaved] with the user's flags.
+	Find func(file string) (*replay.Saved, error)
+	// RunFuzzer runs a file in its fuzzer, on the user's servers and with some more flags, and leaves no output. With alone, a file that
+	// needs no reference gets none. collect, if not nil, gets the summary while the campaign's files still exist.
+	RunFuzzer func(s *replay.Saved, alone bool, collect func(*campaign.Summary) error, more ...string) error
+
 	list []*replay.Saved
 	// unreadable names the records that cannot be read.
 	unreadable error
 }
 
-// take returns the other arguments. The folder of a bug or a finding stands for its reproducer, and a collection for those of its fixed bugs.
-func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []string, _ error) {
-	shard, _ := parseShard(o.shard) // it has been checked
+// Names returns the name of each test.
+func (r *Tests) Names() (names []string) {
+	for _, s := range r.list {
+		names = append(names, r.nameOf(s))
+	}
+	return names
+}
+
+// Take keeps the arguments that name tests, and returns the others.
+// The folder of a bug or a finding stands for its reproducer, and a collection for those of its fixed bugs.
+func (r *Tests) Take(args []string, shard campaign.Shard, named servers.Flags, out string) (patterns []string, _ error) {
 	for _, arg := range args {
-		files, err := r.filesOf(arg, o.out)
+		files, err := r.filesOf(arg, out)
 		if err != nil {
 			return nil, err
 		}
@@ -45,7 +59,7 @@ func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []strin
 				patterns = append(patterns, file)
 				continue
 			}
-			s, err := replay.FindSaved([]string{file}, r.from.Flags().Changed("target"), replayFlags)
+			s, err := r.Find(file)
 			if s == nil && err == nil {
 				s = &replay.Saved{File: file}
 				s.Bug, err = bugs.ReadFile(file)
@@ -61,12 +75,12 @@ func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []strin
 	}
 	needsServers := func(s *replay.Saved) bool { return s.Fuzzer != "schedule" }
 	if patterns == nil && r.list != nil && !slices.ContainsFunc(r.list, needsServers) {
-		return nil, refuseServers(r.from.Flags(), r.list[0].File)
+		return nil, named.RefuseForSimulator(r.list[0].File)
 	}
 	return patterns, nil
 }
 
-func (r *regressionTests) filesOf(arg, out string) ([]string, error) {
+func (r *Tests) filesOf(arg, out string) ([]string, error) {
 	files, err := bugs.Tests(arg)
 	switch {
 	case files != nil:
@@ -82,13 +96,13 @@ func (r *regressionTests) filesOf(arg, out string) ([]string, error) {
 // mixesServers matches the header of a case that needs a live reference.
 var mixesServers = lazyre.New(`(?m)^mixes:`)
 
-// needNoReference reports whether there are tests, and the run's own reference would add nothing to them.
-func (r *regressionTests) needNoReference() bool {
+// NeedNoReference reports whether there are tests, and the run's own reference would add nothing to them.
+func (r *Tests) NeedNoReference() bool {
 	return r.list != nil && !slices.ContainsFunc(r.list, func(s *replay.Saved) bool { return mixesServers.Match(s.Bug.Text) })
 }
 
-// parts runs the tests.
-func (r *regressionTests) parts(ctx context.Context, suite *gate.Suite) (all []swarm.Part, problems error) {
+// Run runs the tests.
+func (r *Tests) Run(ctx context.Context, suite *gate.Suite) (all []swarm.Part, problems error) {
 	for _, s := range r.list {
 		run := r.runFile
 		if replay.IsOfBug(s.File) {
@@ -101,7 +115,7 @@ func (r *regressionTests) parts(ctx context.Context, suite *gate.Suite) (all []s
 }
 
 // runBug fails if the target has a bug, whatever the reference does.
-func (r *regressionTests) runBug(ctx context.Context, suite *gate.Suite, s *replay.Saved) (_ []swarm.Part, err error) {
+func (r *Tests) runBug(ctx context.Context, suite *gate.Suite, s *replay.Saved) (_ []swarm.Part, err error) {
 	began := time.Now()
 	s.First = func(ctx context.Context, target *bugs.Target) (done bool, _ error) {
 		if err := target.Validate(ctx, s.Bug); err != nil {
@@ -113,7 +127,7 @@ func (r *regressionTests) runBug(ctx context.Context, suite *gate.Suite, s *repl
 	if s.Fuzzer == "" {
 		_, err = s.First(ctx, fuzzing.CaseTarget(suite))
 	} else {
-		err = runSavedQuietly(r.from, s, true, nil)
+		err = r.RunFuzzer(s, true, nil)
 	}
 	if s.Replayed == nil || ctx.Err() != nil {
 		return nil, err
@@ -127,7 +141,7 @@ func (r *regressionTests) runBug(ctx context.Context, suite *gate.Suite, s *repl
 }
 
 // runFile runs a trace or a schedule as a campaign, in which any failure counts. Unless two builds are compared, the reference excuses nothing.
-func (r *regressionTests) runFile(_ context.Context, suite *gate.Suite, s *replay.Saved) (parts []swarm.Part, err error) {
+func (r *Tests) runFile(_ context.Context, suite *gate.Suite, s *replay.Saved) (parts []swarm.Part, err error) {
 	began := time.Now()
 	collect := func(sum *campaign.Summary) (err error) {
 		parts, err = swarm.Parts(r.nameOf(s)+"/", sum, began)
@@ -140,13 +154,13 @@ func (r *regressionTests) runFile(_ context.Context, suite *gate.Suite, s *repla
 	if s.Bug.Kind == bugs.Trace {
 		more = append(more, "--execs", strconv.Itoa(s.Bug.Attempts))
 	}
-	err = runSavedQuietly(r.from, s, !suite.Pair, collect, more...)
+	err = r.RunFuzzer(s, suite.ReferenceKind() != refkind.OtherBuild, collect, more...)
 	return parts, err
 }
 
 // nameOf begins the names of a test's results. The id of a bug spells out its trigger, so a public run only numbers the bugs.
-func (r *regressionTests) nameOf(s *replay.Saved) string {
-	if s.Bug.ID != "" && evidence.HidesShipped(os.Getenv(stepSummary) != "") {
+func (r *Tests) nameOf(s *replay.Saved) string {
+	if s.Bug.ID != "" && evidence.HidesShipped(reporting.HasJobSummary()) {
 		return fmt.Sprintf("saved/bug-%d", slices.Index(r.list, s)+1)
 	}
 	return "saved/" + strings.Trim(replay.SafeName(cmp.Or(s.Bug.ID, s.File)), "_")

@@ -1,4 +1,4 @@
-package main
+package reporting
 
 import (
 	"cmp"
@@ -11,41 +11,19 @@ import (
 	"github.com/slotdiff/slotdiff/harness/report"
 )
 
-// writable creates the directories for a flag's path and tries to write there, so that a run does not begin if its result would be lost.
-func writable(flag, path string, isDir bool) error {
-	dir := path
-	if !isDir {
-		dir = filepath.Dir(path)
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return prefixed(flag, err)
-	}
-	if _, err := os.Stat(path); err == nil && !isDir {
-		f, err := os.OpenFile(path, os.O_WRONLY, 0) // this also fails for a directory
-		if err != nil {
-			return prefixed(flag, err)
-		}
-		return f.Close()
-	}
-	f, err := os.CreateTemp(dir, ".slotdiff-")
-	if err != nil {
-		return fmt.Errorf("%s %s: %w", flag, path, err)
-	}
-	return errors.Join(f.Close(), os.Remove(f.Name()))
-}
-
-// writeForCI writes the JUnit report, unless junit is empty, and the job summary.
-func writeForCI(junit string, sum *evidence.Summary) (err error) {
-	if evidence.HidesShipped(os.Getenv(stepSummary) != "") {
+// WriteForCI writes the JUnit report that the user has asked for, and the job summary.
+func (o Options) WriteForCI(sum *evidence.Summary) (err error) {
+	if evidence.HidesShipped(HasJobSummary()) {
 		sum = sum.WithoutShipped()
 	}
-	if junit != "" {
-		err = writeJUnit(junit, sum)
+	if o.JUnit != "" {
+		err = WriteJUnit(o.JUnit, sum)
 	}
-	return errors.Join(err, writeStepSummary(sum))
+	return errors.Join(err, WriteJobSummary(sum))
 }
 
-func writeJUnit(file string, sum *evidence.Summary) error {
+// WriteJUnit writes the JUnit report to a file.
+func WriteJUnit(file string, sum *evidence.Summary) error {
 	f, err := os.Create(file)
 	if err != nil {
 		return fmt.Errorf("--junit: %w", err)
@@ -56,8 +34,11 @@ func writeJUnit(file string, sum *evidence.Summary) error {
 // stepSummary is the variable that names the file whose Markdown GitHub shows on the page of a job.
 const stepSummary = "GITHUB_STEP_SUMMARY"
 
-// writeStepSummary adds the run to the job summary, where there is one.
-func writeStepSummary(sum *evidence.Summary) error {
+// HasJobSummary reports whether GitHub shows a summary of this job.
+func HasJobSummary() bool { return os.Getenv(stepSummary) != "" }
+
+// WriteJobSummary adds the run to the job summary, where there is one.
+func WriteJobSummary(sum *evidence.Summary) error {
 	name := os.Getenv(stepSummary)
 	if name == "" {
 		return nil

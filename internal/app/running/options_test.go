@@ -1,4 +1,4 @@
-package main
+package running
 
 import (
 	"strings"
@@ -7,15 +7,15 @@ import (
 
 func TestSelectionErrors(t *testing.T) {
 	for _, tc := range []struct {
-		s    selection
+		s    Options
 		want string
 	}{
-		{selection{shard: "0/4"}, `--shard: shard "0/4": want i/n`},
-		{selection{shard: "5/4"}, "--shard"},
-		{selection{maxTime: -1}, "--max-time -1ns"},
-		{selection{shard: "4/4", maxTime: 1}, ""},
+		{Options{Shard: "0/4"}, `--shard: shard "0/4": want i/n`},
+		{Options{Shard: "5/4"}, "--shard"},
+		{Options{MaxTime: -1}, "--max-time -1ns"},
+		{Options{Shard: "4/4", MaxTime: 1}, ""},
 	} {
-		err := tc.s.check()
+		err := tc.s.checkLimits()
 		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%+v: %v, want %q", tc.s, err, tc.want)
 		}

@@ -1,0 +1,86 @@
+// Package exit shapes the error with which a command ends, and carries its exit code to main. It decides no code: [outcome.ExitCode] does.
+package exit
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// coded is the error of a command that has printed its result.
+type coded struct {
+	code  int
+	err   error // may be nil
+	rerun bool  // see [OfRerun]
+}
+
+func (e *coded) Error() string {
+	if e.err == nil {
+		return fmt.Sprintf("exit code %d", e.code)
+	}
+	return e.err.Error()
+}
+
+func (e *coded) Unwrap() error { return e.err }
+
+// With returns the error for an ending, or nil if the ending passes. err may be nil; any other err makes the ending incomplete.
+func With(e outcome.Ending, err error) error {
+	e.Incomplete = e.Incomplete || err != nil
+	if code := outcome.ExitCode(e); code != outcome.ExitOK {
+		return &coded{code: code, err: err}
+	}
+	return nil
+}
+
+// After is [With] for a command whose summary has an exit code already.
+func After(code int, err error) error { return With(outcome.Ending{Earlier: []int{code}}, err) }
+
+// Failed is [With] for a command whose own check has failed. why may be nil if the command has printed the reason.
+func Failed(why error) error { return With(outcome.Ending{FailedCheck: true}, why) }
+
+// Undecided is [With] for a command whose own check has had no result.
+func Undecided(why error) error { return With(outcome.Ending{UndecidedCheck: true}, why) }
+
+// ForBisect replaces the code of err, which may be nil, by one that git bisect run understands.
+func ForBisect(code int, err error) error { return &coded{code: code, err: WithoutCode(err)} }
+
+// OfRerun passes on the exit code of a command that has run again in a second process, even if that code is 0. The second process has
+// done all the work and printed the result, so callers return this error as it is.
+func OfRerun(code int, err error) error { return &coded{code: code, err: err, rerun: true} }
+
+// IsOfRerun reports whether an error comes from [OfRerun].
+func IsOfRerun(err error) bool {
+	e, ok := errors.AsType[*coded](err)
+	return ok && e.rerun
+}
+
+// HasCode reports whether an error comes from this package. Any other error has ended its command before there was a result.
+func HasCode(err error) bool {
+	_, ok := errors.AsType[*coded](err)
+	return ok
+}
+
+// Code returns the exit code for the error of a command, which may be nil.
+func Code(err error) int {
+	if e, ok := errors.AsType[*coded](err); ok {
+		return e.code
+	}
+	return outcome.ExitCode(outcome.Ending{Incomplete: err != nil})
+}
+
+// WithoutCode returns what is left to tell the user. It is nil if the command has printed everything.
+func WithoutCode(err error) error {
+	if e, ok := errors.AsType[*coded](err); ok {
+		return e.err
+	}
+	return err
+}
+
+// Prefixed puts the name of a command or a flag before its error, which may be nil. An exit code stays with the error.
+func Prefixed(name string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", name, err)
+}

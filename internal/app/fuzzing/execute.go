@@ -1,0 +1,124 @@
+package fuzzing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+)
+
+// execute is the third phase. It makes the engine, and runs the campaign. The summary is nil if no campaign has run.
+func execute(ctx context.Context, r *opened, f Fuzzer) (_ *campaign.Summary, err error) {
+	s, opts := r.setup, r.campaignOptions()
+	s.Env.Bugs, s.Env.Change = r.bugs.ForCampaign(), r.change
+	s.complete(ctx, &opts) // before the holds are added, so that triage sees only the reference's bugs
+	env := s.Env
+	if env.Target != nil {
+		if opts.Untested, err = env.Without(s.Baseline.Lists(), s.Target); err != nil {
+			return nil, fmt.Errorf("fuzz %s: %w", f.Name, err)
+		}
+	}
+	eng, unmade := r.newEngine(ctx, f, env)
+	if unmade != nil {
+		if opts.Resume != "" || register.Of(env.Oracle, env.Target).Unruled() == nil {
+			return nil, unmade
+		}
+		eng, f.Features = failedEngine{f.Name, unmade}, 0
+	}
+	if c, ok := eng.(io.Closer); ok {
+		defer func() { err = errors.Join(err, c.Close()) }()
+	}
+	if ReferenceKind(env) == refkind.OtherBuild { // only the reference may narrow a campaign
+		f.Features |= env.Server.Lacks &^ env.Reference.Lacks
+	}
+	opts.Lacks = env.Lacking(f.Features)
+	if unmade == nil {
+		if f.Adjust != nil {
+			f.Adjust(env, &opts)
+		}
+		opts.Untested = append(r.leftOut(f), opts.Untested...)
+		if done, err := r.Saved.Prepare(ctx, eng, &opts); done {
+			return nil, err
+		}
+	}
+	opts.Duration, opts.SetUp = afterSetUp(opts.Duration, time.Since(r.began))
+	return campaign.Run(ctx, eng, opts)
+}
+
+// campaignOptions returns the options that follow from the flags.
+func (r *opened) campaignOptions() campaign.Options {
+	opts := r.scheduleOptions()
+	opts.FailFlaky, opts.Workers, opts.NoSummary, opts.Commit = r.Rules.FailFlaky, r.Workers, r.combined != nil, r.commit
+	opts.Command = strings.TrimPrefix(evidence.CommandLine(r.Args...), evidence.Program()+" ")
+	opts.Triage = triage.Options{
+		ReduceBudget: r.ReduceBudget, FailuresOnly: r.FailuresOnly, Flags: append(r.Rules.BaselineWords(), r.Rules.FeatureWords()...),
+	}
+	opts.Triage.OracleFlag, opts.Triage.TargetFlag = r.Servers.Named()
+	if r.Servers.Control {
+		opts.Triage.Command = "control"
+	}
+	return opts
+}
+
+// scheduleOptions returns the options that a combined campaign has too: which episodes run, and where their results go.
+func (c selected) scheduleOptions() campaign.Options {
+	out := c.Output
+	return campaign.Options{
+		Seed: c.Seed, Shard: c.shard, Duration: c.Duration, Execs: c.Execs, UntilFinding: c.UntilFinding, Resume: c.Resume,
+		Dir: out.Dir, Out: out.Stdout, JSON: out.Format == "json", Brief: !out.Verbose, Terminal: reporting.IsTerminal(out.Stdout),
+	}
+}
+
+// newEngine makes a fuzzer's engine, which may probe the servers for as long as its turn lasts.
+func (r *opened) newEngine(ctx context.Context, f Fuzzer, env campaign.Env) (campaign.Engine, error) {
+	if r.combined != nil && f.Unsuited != nil {
+		if why := f.Unsuited(env); why != nil {
+			return nil, campaign.UnsuitedError(why.Error())
+		}
+	}
+	return campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) { return f.Engine(ctx, env) })
+}
+
+// leftOut returns what an engine does not test. It prints that too if no result will.
+func (o Options) leftOut(f Fuzzer) (lines []string) {
+	if f.LeftOut == nil {
+		return nil
+	}
+	for _, line := range f.LeftOut() {
+		line = strings.TrimPrefix(line, "left out: ")
+		if o.Output.Format != "text" || o.Quiet || o.Saved.IsReplayedFirst() {
+			fmt.Fprintln(o.Output.Stderr, safetext.Line("left out: "+line))
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// afterSetUp charges a slow set-up to the campaign's duration, of which it leaves at least a third. It returns the rest of both.
+func afterSetUp(duration, setUp time.Duration) (time.Duration, time.Duration) {
+	const usual = 2 * time.Second
+	charged := min(max(0, setUp-usual), duration*2/3)
+	return duration - charged, setUp - charged
+}
+
+// failedEngine stands for an engine that could not be made. Its campaign only has the failures of the probes judged.
+type failedEngine struct {
+	name string
+	why  error
+}
+
+func (e failedEngine) Name() string { return e.name }
+
+func (e failedEngine) Episode(context.Context, uint64) (campaign.Stats, []triage.Candidate, error) {
+	return campaign.Stats{}, nil, e.why
+}

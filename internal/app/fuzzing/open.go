@@ -1,0 +1,104 @@
+package fuzzing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/internal/app/servers"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+)
+
+// errNoReference ends a fuzzer that cannot run with --oracle none.
+const errNoReference = campaign.UnsuitedError("it needs a reference")
+
+// opened is the result of the second phase.
+type opened struct {
+	selected
+	openSides
+	// setup is nil for a combined campaign, because each turn has its own.
+	setup *setup
+}
+
+// openSides is what all turns of a combined campaign share. It is zero for an engine without servers.
+type openSides struct {
+	suite *gate.Suite
+	// change is [campaign.Env].Change, and commit is [campaign.Options].Commit.
+	change, commit string
+}
+
+// open is the second phase. It returns the context in which to use the servers. The caller must close the campaign.
+func open(ctx context.Context, c selected, f Fuzzer) (_ context.Context, _ *opened, err error) {
+	hasNone := c.Servers.Oracle == servers.None
+	if hasNone && c.needsReference(f) {
+		return nil, nil, errNoReference
+	}
+	r := &opened{selected: c}
+	if c.combined != nil {
+		r.openSides = c.combined.openSides
+	}
+	if f.InProcess != nil && f.InProcess() {
+		r.setup, err = inProcess(ctx, c.Rules)
+		return ctx, r, err
+	}
+	if c.combined == nil {
+		if r.openSides, err = c.openServers(ctx, !hasNone && !f.TargetOnly && !f.ComparesNothing); err != nil {
+			return nil, nil, err
+		}
+	}
+	r.setup, err = onServers(r.suite, c.Parallel)
+	if err == nil && (!f.NeedsNoSeeds || c.Corpus != "") { // a user's corpus also remembers inherited failures
+		err = r.setup.loadSeeds(c.Corpus)
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, r.close())
+	}
+	return r.suite.Context(ctx), r, nil
+}
+
+// close ends the servers, unless they belong to a combined campaign.
+func (r *opened) close() error {
+	if r.suite == nil || r.combined != nil {
+		return nil
+	}
+	return r.suite.Close()
+}
+
+func (o Options) needsReference(f Fuzzer) bool {
+	if o.Saved.IsReplayedFirst() && o.Saved.NeedsOnlyTarget() {
+		return false
+	}
+	return !f.SelfChecking && !f.TargetOnly
+}
+
+// openServers opens the sides, and prints what they are.
+func (o Options) openServers(ctx context.Context, needsReference bool) (s openSides, err error) {
+	base, err := o.Servers.BaseCommit(ctx)
+	if err != nil {
+		return s, err
+	}
+	s.change = o.Servers.ChangeSince(ctx, base, o.Output.Warn)
+	if s.suite, err = o.Servers.OpenForFuzzing(ctx, o.Rules, needsReference, o.Output.Stderr); err != nil {
+		return s, err
+	}
+	if o.BugsDir != "" {
+		s.commit = o.Servers.TargetCommit(s.suite.Context(ctx), s.suite.Target)
+	}
+	if o.Output.Format == "text" {
+		fmt.Fprintln(o.Output.Stdout, safetext.Lines(o.headline(s.suite)))
+	}
+	return s, nil
+}
+
+func (o Options) headline(s *gate.Suite) string {
+	switch {
+	case s.Oracle == nil && s.Fallback(o.Servers.Oracle) == "":
+		return "target " + strings.Replace(s.Target.Identity().String(), ", command, command ", ", command ", 1)
+	case o.Output.Verbose:
+		return s.Details()
+	}
+	return s.Headline(o.Servers.Oracle)
+}

@@ -1,0 +1,128 @@
+package fuzzing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
+	"github.com/slotdiff/slotdiff/internal/app/servers"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// SwarmReduceBudget is the default time for reducing one finding of the swarm, also in a gate.
+const SwarmReduceBudget = 75 * time.Second
+
+// Options are the flags that all campaigns share.
+type Options struct {
+	// Args is the command line, which the campaign records.
+	Args    []string
+	Servers servers.Flags
+	// TargetGiven is set if the user has given --target.
+	TargetGiven bool
+	Rules       gate.Options
+	Output      reporting.Options
+
+	// These are as in [campaign.Options].
+	Seed, Execs   uint64
+	Duration      time.Duration
+	UntilFinding  bool
+	Shard, Resume string
+	Workers       int
+
+	// Corpus is a folder of further seed cases. It may be empty.
+	Corpus string
+	// Parallel is for the engine's Env. Zero leaves the number to the engine.
+	Parallel     int
+	ReduceBudget time.Duration
+	// Learn appends new differences to the target's built-in list.
+	Learn        bool
+	FailuresOnly bool
+	// BugsDir holds the collection of bugs, and may be empty. ReplayOfBug returns the command that replays a file of it.
+	BugsDir     string
+	ReplayOfBug func(file string) string
+
+	// Saved is the file that replay, reduce or run has handed over, or nil. With Quiet, that command decides what is published.
+	Saved *replay.Saved
+	Quiet bool
+
+	// combined is nil unless the campaign is a turn of [RunInTurns], whose servers and bugs it then uses.
+	combined *opened
+}
+
+// check finds errors in the flags, creates the directory for the campaigns, and returns the parsed Shard.
+func (o Options) check() (campaign.Shard, error) {
+	shard, err := campaign.ParseShard(o.Shard)
+	if err != nil {
+		return shard, fmt.Errorf("--shard: %w", err)
+	}
+	switch {
+	case o.Output.Format != "text" && o.Output.Format != "json":
+		return shard, fmt.Errorf("--format %s: want text or json", o.Output.Format)
+	case o.Workers < 1:
+		return shard, fmt.Errorf("--workers %d: want at least 1", o.Workers)
+	case o.Parallel < 0:
+		return shard, fmt.Errorf("--parallel %d: want at least 1, or 0 to choose automatically", o.Parallel)
+	case o.Duration < 0 || o.ReduceBudget <= 0:
+		return shard, errors.New("--max-time and --max-reduce-time: want a positive time")
+	case o.Servers.Control && o.TargetGiven:
+		return shard, errors.New("--control uses the reference as the target; remove --target")
+	case o.Servers.Oracle == servers.None && (o.Servers.Control || o.Rules.New):
+		return shard, errors.New("--new and --control need a reference; remove --oracle none")
+	case o.Servers.Control && o.Rules.New:
+		return shard, errors.New("--control must find nothing, new or not; remove --new")
+	case o.Servers.Control && o.FailuresOnly:
+		return shard, errors.New("--control must find nothing; remove --failures-only")
+	case o.Servers.Control && o.Learn:
+		return shard, errors.New("--control has no differences to learn; remove --learn")
+	case o.Servers.Control && (o.Rules.Baselines != nil || o.Rules.Update || o.Rules.Without != 0):
+		return shard, errors.New("--control must find nothing; remove --baseline, --update-baseline and --without")
+	case o.Learn && o.Rules.Update:
+		return shard, errors.New("--learn and --update-baseline both write the new differences: choose one")
+	case o.Learn && !fileutil.InCheckout():
+		return shard, errors.New("--learn writes to fixtures/versions; run it from the root of a checkout, or use --update-baseline")
+	}
+	for flag, s := range map[string]string{"--oracle": o.Servers.Oracle, "--target": o.Servers.Target} {
+		if _, err := oracle.ParseSpec(s); err != nil {
+			return shard, fmt.Errorf("%s: %w", flag, err)
+		}
+	}
+	if o.Resume != "" {
+		return shard, nil
+	}
+	return shard, reporting.Writable("--out", o.Output.Dir, true)
+}
+
+// Fuzzer describes an engine.
+type Fuzzer struct {
+	Name string
+	// Features are those that the engine tests. It leaves out what the target lacks, which fails the campaign unless it is accepted.
+	Features feature.Set
+	// TargetOnly is set for an engine that needs no reference.
+	TargetOnly bool
+	// SelfChecking is set for an engine that runs with --oracle none, and ComparesNothing if it loses no check by that. A recording then
+	// stands for none too.
+	SelfChecking, ComparesNothing bool
+	// NeedsNoSeeds is set for an engine that neither reads the Corpus of its Env nor saves its digest.
+	NeedsNoSeeds bool
+
+	// Engine makes the engine once the sides are open. The functions below may be nil.
+	Engine func(ctx context.Context, env campaign.Env) (campaign.Engine, error)
+	// InProcess reports whether the engine tests the bundled node inside this process, and needs no server.
+	InProcess func() bool
+	// Unsuited says why [RunInTurns] leaves the engine out for a target, or returns nil.
+	Unsuited func(env campaign.Env) error
+	// Adjust is called after Engine, and may change the campaign's options.
+	Adjust func(env campaign.Env, opts *campaign.Options)
+	// LeftOut is called after Engine. It has a line for each thing that the engine does not test on these servers.
+	LeftOut func() []string
+	// Prepare is called before the sides are opened, and Release after the campaign.
+	Prepare func(context.Context) error
+	Release func() error
+}

@@ -1,0 +1,67 @@
+package replay
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
+)
+
+// This file saves the raw inputs of other fuzzers as cases.
+
+// ofFolder writes the cases of the crashing inputs in a folder, and returns them. Of inputs with the same bytes, the first counts.
+func (l *loader) ofFolder(files []string) (cases []*scenario.Case, err error) {
+	seen := map[string]bool{}
+	for _, file := range files {
+		input, err := ReadInput(file)
+		if err != nil {
+			l.Note("left out: %v", err)
+			continue
+		}
+		if seen[string(input)] {
+			continue
+		}
+		seen[string(input)] = true
+		c, err := l.saveInput(file, input)
+		if err != nil {
+			return nil, err
+		}
+		cases = append(cases, c)
+	}
+	if cases == nil {
+		return nil, errors.New("replay: no input of the folder can be sent")
+	}
+	l.Note("%d files, %d different inputs; saved as cases in %s", len(files), len(cases), filepath.Dir(cases[0].Path))
+	return cases, nil
+}
+
+// ofInput writes the case that sends a raw input, and returns it.
+func (l *loader) ofInput(file string) (*scenario.Case, error) {
+	input, err := ReadInput(file)
+	if err != nil {
+		return nil, fmt.Errorf("replay: %w", err)
+	}
+	c, err := l.saveInput(file, input)
+	if err == nil {
+		l.Note("%s: %s; saved as %s", file, Describe(input), c.Path)
+	}
+	return c, err
+}
+
+func (l *loader) saveInput(file string, input []byte) (*scenario.Case, error) {
+	name := filepath.Base(file)
+	base := SafeName(name[:min(100, len(name))])
+	if _, taken := l.loaded.Inputs[base+scenario.Ext]; taken { // each instance of AFL++ counts from zero
+		base += "-" + strconv.Itoa(len(l.loaded.Inputs))
+	}
+	l.loaded.Inputs[base+scenario.Ext] = Input{File: file, Size: len(input)}
+	saved := filepath.Join(l.Out, "inputs", base+scenario.Ext)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(saved), 0o755), os.WriteFile(saved, InputCase(name, input), 0o644)); err != nil {
+		return nil, fmt.Errorf("--out: %w", err)
+	}
+	return selection.One("replay", saved)
+}

@@ -1,0 +1,138 @@
+package running
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/swarm"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/crashsteps"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
+	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/addition"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+)
+
+// executed is the result of the third phase. Every result in it has been added to the run directory.
+type executed struct {
+	// out has printed the head of the report and the single cases.
+	out     report.Printer
+	cases   gate.Outcome
+	fuzzers fuzzphase.Result
+	stray   strayFailures
+	tests   []swarm.Part
+	// accepting has the results of the failed cases with their differences accepted, from which a CI job is offered a baseline.
+	accepting []*verdict.Result
+	// crashSteps has the steps that each new crash needs, by its cause.
+	crashSteps map[string]string
+	untested   *evidence.Untested
+	// shortage is nil unless slotdiff has run out of something.
+	shortage *resources.Shortage
+	// problems has the errors so far, and unwritten the first one in writing the run directory.
+	problems, unwritten error
+}
+
+// execute is the third phase. It runs the cases, with the fuzzers beside them, and then whatever else needs a server.
+func execute(ctx context.Context, r *opened) *executed {
+	e := &executed{out: r.printHead(ctx)}
+	if r.replay != nil && r.replay.before != nil {
+		e.out.Note(r.replay.before(ctx, r.suite))
+	}
+	log := newResultLog(r, e.out)
+	settings, hideCounters := r.caseSettings(e.out, log.finished)
+	defer hideCounters()
+	began := time.Now()
+	settings.Added = r.addedNames(ctx)
+	fuzzers := r.beginFuzzers(ctx, settings, e.out)
+	e.cases = r.suite.Run(ctx, r.Cases, settings)
+	fuzzers.AwaitSearch(e.cases)
+
+	hide := report.Doing(e.out, func() string { return "preparing the report" })
+	if r.Command == commandRun && (evidence.Pipeline() != "" || r.Output.IsForGitHub()) {
+		e.accepting = r.suite.Accepting(ctx, r.Cases, settings, e.cases, time.Since(began))
+	}
+	e.crashSteps = r.reduceCrashes(ctx, e.cases, time.Since(began))
+	if e.shortage = resources.Short(ctx); e.shortage != nil {
+		e.cases.StoppedBy = "slotdiff ran out of " + e.shortage.Of
+	}
+	var errs [4]error
+	e.untested, errs[0] = r.search.Find(ctx, r.suite, r.Cases, e.cases.Results, r.dir)
+	hide()
+
+	hide = report.Doing(e.out, func() string { return "checking the servers' logs" })
+	e.stray, errs[1] = r.judgeStrayFailures(ctx, e.cases, time.Since(began))
+	hide()
+	e.fuzzers, errs[2] = fuzzers.Finish(ctx, e.cases)
+	e.tests, errs[3] = r.Tests.Run(ctx, r.suite)
+	e.untested = r.search.WithProbed(e.untested)
+
+	e.problems, e.unwritten = errors.Join(errs[:]...), log.finish(slices.Concat(e.stray.parts, e.fuzzers.Parts, e.tests))
+	for _, res := range e.accepting {
+		markPrivate(r.suite, res)
+	}
+	return e
+}
+
+// caseSettings returns how the suite runs the cases. The progress line counts the counters in reruns until hide is called.
+func (r *opened) caseSettings(out report.Printer, finished func(*verdict.Result)) (_ gate.Run, hide func()) {
+	var counters atomic.Int64
+	isQuiet := r.Output.IsPublic() || reporting.IsTerminal(r.Output.Stdout) && !r.Output.Verbose
+	settings := gate.Run{
+		Seed: r.Seed, Parallel: r.Parallel, Lag: r.Lag, FailFast: r.FailFast, MaxTime: r.MaxTime, SkipSlow: r.unnamed, Skip: r.held,
+		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out, isQuiet), Finished: finished,
+		Counting: func(cases int) { counters.Store(int64(cases)) },
+	}
+	return settings, report.Doing(out, func() string { return countersStatus(counters.Load()) })
+}
+
+// addedNames returns the names that only the target has, if the sides are two builds of one server.
+func (r *opened) addedNames(ctx context.Context) addition.Names {
+	s, kind := r.suite, r.suite.ReferenceKind()
+	if r.Servers.Control || !kind.IsLive() || kind == refkind.Trusted && s.Oracle.Identity().Product != s.Target.Identity().Product {
+		return addition.Names{}
+	}
+	return vocabulary.Added(slowdown.With(ctx, s.Slowdown()), s.Oracle, s.Target)
+}
+
+func (r *opened) beginFuzzers(ctx context.Context, cases gate.Run, out report.Printer) fuzzphase.Phases {
+	return fuzzphase.Begin(ctx, r.episodes, fuzzphase.Options{
+		Change: r.change, Probes: r.search.Probes(), Suite: r.suite, Cases: cases, Out: out,
+		Campaign:       campaign.Options{FailFlaky: r.Rules.FailFlaky, Triage: r.triageOptions()},
+		AllowAdditions: r.Rules.AllowAdditions, MeasuresCoverage: r.search.HasCounters(), Public: r.Output.IsPublic(),
+	})
+}
+
+func (r *opened) triageOptions() triage.Options {
+	return triage.Options{
+		Oracle: r.suite.Oracle, Target: r.suite.Target, OnlyNew: r.Rules.New, Unrecorded: true, Baseline: r.suite.Baseline,
+		ReduceBudget: fuzzing.SwarmReduceBudget,
+	}
+}
+
+// reduceCrashes returns the steps that each new crash needs, by its cause. took is the time of the run so far.
+func (r *opened) reduceCrashes(ctx context.Context, cases gate.Outcome, took time.Duration) map[string]string {
+	s := r.suite
+	if s.ReferenceKind() != refkind.OtherBuild || r.Command != commandRun || r.FailFast {
+		return nil
+	}
+	budget := crashsteps.Budget
+	if r.MaxTime > 0 {
+		budget = min(budget, r.MaxTime-took)
+	}
+	ctx, cancel := context.WithTimeout(slowdown.With(ctx, s.Slowdown()), budget)
+	defer cancel()
+	return crashsteps.Find(ctx, runner.Config{Oracle: s.Oracle, Target: s.Target, Probed: s.Probed}, cases.Results)
+}

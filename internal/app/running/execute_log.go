@@ -1,0 +1,74 @@
+package running
+
+import (
+	"cmp"
+
+	"github.com/slotdiff/slotdiff/fuzz/swarm"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+)
+
+// resultLog adds results to the run directory and to the report, one at a time.
+type resultLog struct {
+	run           *opened
+	out           report.Printer
+	announceFixes func(evidence.CaseEntry)
+	// held has the failures that a public log must not show yet, because the reference may still fail in the same way.
+	held []*verdict.Result
+	// err is the first error in writing the run directory.
+	err error
+}
+
+func newResultLog(r *opened, out report.Printer) *resultLog {
+	return &resultLog{run: r, out: out, announceFixes: r.fixAnnouncer(out)}
+}
+
+// finished receives the result that counts for a case.
+func (l *resultLog) finished(res *verdict.Result) {
+	if l.run.Output.IsPublic() && l.run.suite.ReferenceKind().IsLive() && res.TargetFailed() {
+		report.Held(l.out, res.Case, res.Mode)
+		l.held = append(l.held, res)
+		return
+	}
+	l.add(res)
+}
+
+func (l *resultLog) add(res *verdict.Result) {
+	markPrivate(l.run.suite, res)
+	entry, err := l.run.dir.Add(res)
+	if err != nil && l.err == nil {
+		l.err = err
+		l.out.Note(err.Error())
+	}
+	l.out.Done(entry)
+	l.announceFixes(entry)
+	if res.Verdict == verdict.Pass {
+		res.Sides = nil // nothing shows the traffic and logs of a case that passed, and they would fill the heap
+	}
+}
+
+// finish adds the held results, and those that belong to no case. It returns the first error in writing any result.
+func (l *resultLog) finish(others []swarm.Part) error {
+	for _, res := range l.held {
+		l.add(res)
+	}
+	for _, p := range others {
+		_, err := l.run.dir.AddBug(p.Result, p.Files, p.Input, p.Page)
+		l.err = cmp.Or(l.err, err)
+	}
+	return l.err
+}
+
+// markPrivate notes which failures of a result may not be published. Without a live reference, a log loses its failures only if the user
+// has asked for that.
+func markPrivate(suite *gate.Suite, res *verdict.Result) {
+	if !suite.ReferenceKind().IsLive() && !evidence.OmitsShipped() {
+		res.Private = nil
+		return
+	}
+	res.Private = append(res.Private, judge.Private(register.Of(suite.Oracle, suite.Target), res, suite.ReferenceKind())...)
+}

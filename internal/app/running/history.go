@@ -1,0 +1,113 @@
+package running
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/harness/history"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
+)
+
+// This file relates a run to the earlier runs on the same servers.
+
+// historyFile returns the file for the servers, as the flags describe them.
+func historyFile(ctx context.Context, o Options) string {
+	names := []string{o.Servers.Target, o.Servers.Oracle, strconv.FormatBool(o.Rules.New), o.Rules.TopologyHook}
+	return history.File(o.Output.Dir, append(names, transport.Flags(ctx)...)...)
+}
+
+// Failed is --failed: it selects the cases that failed when they last ran.
+type Failed struct {
+	// Dir is the earlier run. Named says that the user has chosen it, so that only its results count.
+	Dir   string
+	Named bool
+	// Adopted has the flags that were taken from that run, as words of a command line.
+	Adopted []string
+}
+
+// cases returns the names of the failed cases. Any patterns narrow them.
+func (f *Failed) cases(ctx context.Context, o Options, patterns []string) ([]string, error) {
+	past, err := history.Read(historyFile(ctx, o))
+	if f.Named || err != nil || len(past.Results) == 0 {
+		sum, err := evidence.ReadSummary(f.Dir)
+		if err != nil {
+			return nil, err
+		}
+		past = history.Of(sum.Cases...)
+	}
+	failed := slices.DeleteFunc(past.Failed(), func(name string) bool {
+		if !selection.IsSelectable(name) {
+			reporting.Lines(o.Output.Stderr)("left out: " + name + ", which is no case here")
+		}
+		return !selection.IsSelectable(name)
+	})
+	if len(patterns) > 0 {
+		wanted, _, err := selection.Valid(patterns, scenario.MixesAll)
+		if err != nil {
+			return nil, err
+		}
+		failed = slices.DeleteFunc(failed, func(name string) bool {
+			return !slices.ContainsFunc(wanted, func(c *scenario.Case) bool { return c.Name() == name })
+		})
+	}
+	if len(failed) == 0 {
+		return nil, errors.New("no failed case is left; run without the flag to check the others")
+	}
+	return failed, nil
+}
+
+// recordProgress compares a run with the earlier results, and adds its own. A problem with their file is only a warning.
+// A job whose output is public keeps no history, which might name a crash that has shipped.
+func (r *opened) recordProgress(sum *evidence.Summary) {
+	sum.Unselected = selection.Unselected(sum)
+	if r.Servers.Control || r.Times > 1 || r.Output.IsPublic() {
+		return
+	}
+	past, err := history.Read(r.historyFile)
+	if err != nil {
+		r.Output.Warn(fmt.Sprintf("the earlier results cannot be read, so they start over: %v", err))
+	}
+	if r.replay != nil && r.replay.earlier != nil && len(sum.Cases) == 1 {
+		r.replay.earlier.Case = sum.Cases[0].Case // the saved copy of a case has another name
+		past.Add([]evidence.CaseEntry{*r.replay.earlier})
+	}
+	sum.Progress = past.Compare(sum.Cases, r.partial)
+	if r.partial {
+		sum.Unselected = selection.Unselected(sum, past.Cases()...)
+	}
+	past.Add(slices.DeleteFunc(slices.Clone(sum.Cases), func(c evidence.CaseEntry) bool { return !selection.IsSelectable(c.Case) }))
+	if err := past.Write(r.historyFile); err != nil {
+		r.Output.Warn(fmt.Sprintf("the results cannot be kept for the next run: %v", err))
+	}
+}
+
+// maxAnnounced is how many fixes a round prints before its end. Its result counts all.
+const maxAnnounced = 5
+
+// fixAnnouncer returns what prints the newly right causes of a case as soon as it ends. The cases of --failed that still fail may wait
+// for their timeouts much longer.
+func (r *opened) fixAnnouncer(out report.Printer) func(evidence.CaseEntry) {
+	if r.failed == nil || r.Output.IsPublic() {
+		return func(evidence.CaseEntry) {}
+	}
+	past, _ := history.Read(r.historyFile) // recordProgress warns of an error
+	announced := map[string]bool{}
+	return func(c evidence.CaseEntry) {
+		for _, change := range past.Compare([]evidence.CaseEntry{c}, false).Changes {
+			if change.Trend == overview.NewlyRight && !announced[change.Title] && len(announced) < maxAnnounced {
+				announced[change.Title] = true
+				out.Note(fmt.Sprintf("%s in %s: %s", change.Trend, c.Case, safetext.Line(change.Title)))
+			}
+		}
+	}
+}

@@ -1,0 +1,249 @@
+package running
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/linecov"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
+	"github.com/slotdiff/slotdiff/internal/app/servers"
+	"github.com/slotdiff/slotdiff/internal/app/untested"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// opened is the result of the second phase: a run whose servers are ready, and whose cases are all known.
+type opened struct {
+	Options
+	Selection
+	suite  *gate.Suite
+	search *untested.Search
+	dir    *evidence.Run
+	builds evidence.Builds
+	// change is the diff of the target since the reference's commit, which the swarm favors. It may be empty.
+	change string
+	// held says why a hold line of the baselines skips a case, or returns "".
+	held func(*scenario.Case) string
+	// historyFile keeps the results of earlier runs on the same servers.
+	historyFile string
+}
+
+// open is the second phase. It returns the context in which to use the servers. The caller must close the run.
+func open(ctx context.Context, o Options, s Selection) (_ context.Context, _ *opened, err error) {
+	if err := o.Output.Prepare(); err != nil {
+		return nil, nil, err
+	}
+	r := &opened{Options: o, Selection: s, historyFile: historyFile(ctx, o)}
+	if !r.needsReference() {
+		r.Servers.Oracle = gate.Recorded // Redis is neither fetched nor started
+	}
+	if ctx, err = servers.Isolate(ctx, r.Cases, r.Output.Stderr, r.Servers.Oracle, r.Servers.Target); err != nil {
+		return nil, nil, err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, r.close())
+		}
+	}()
+	base, err := r.openServers(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	ctx = r.suite.Context(ctx)
+	if err := r.search.Check(ctx, r.suite.Target); err != nil {
+		return nil, nil, err
+	}
+	if r.held, err = skipHeld(r.suite.Baseline.Set); err != nil {
+		return nil, nil, err
+	}
+	if err := r.completeCases(ctx); err != nil {
+		return nil, nil, err
+	}
+	r.builds = r.Servers.Builds(ctx, r.suite, base)
+	if r.dir, err = evidence.Create(r.evidenceOptions(ctx)); err != nil {
+		return nil, nil, err
+	}
+	return ctx, r, nil
+}
+
+// close ends the servers. It also works on a run that is only partly open.
+func (r *opened) close() (err error) {
+	if r.suite != nil {
+		err = r.suite.Close()
+	}
+	if r.search != nil {
+		err = errors.Join(err, r.search.Close())
+	}
+	return err
+}
+
+// needsReference reports whether a live reference would add anything to a run, or the user has named one. The saved inputs of bugs open their
+// own servers.
+func (r *opened) needsReference() bool {
+	isAdopted := r.replay != nil && r.replay.adoptedOracle
+	if r.Servers.Control || r.Rules.New || r.Servers.NamesReference() && !isAdopted {
+		return true
+	}
+	onlySaved := len(r.Cases) == 0 && r.Tests.NeedNoReference()
+	return !onlySaved && !needNoOracle(r.Cases)
+}
+
+// openServers reads the baselines, and starts and probes both sides. It returns the commit of the reference, or nil.
+func (r *opened) openServers(ctx context.Context) (*linecov.Base, error) {
+	rules, err := gate.New(r.gateOptions())
+	if err != nil {
+		return nil, err
+	}
+	base, err := r.Servers.BaseCommit(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r.markSpentEntries(ctx, rules.Baseline, base)
+	wanted := r.Untested
+	wanted.ListsNames = r.everyProfile && !r.Servers.Control
+	var measured context.Context
+	if measured, r.search, err = untested.Begin(ctx, wanted, r.probedBase(ctx, base)); err != nil {
+		return nil, err
+	}
+	if r.episodes.Swarm.Searches() {
+		r.change = r.Servers.ChangeSince(ctx, cmp.Or(base, r.search.Base()), r.Output.Warn)
+	}
+	sides := r.Servers.Sides(r.Output.Stderr)
+	if r.Command == commandRun {
+		sides.Oracle = r.Servers.Oracle // run refuses --oracle none
+	}
+	r.suite, err = rules.Open(measured, sides)
+	return base, err
+}
+
+// gateOptions adds what follows from the selection to the user's rules.
+func (r *opened) gateOptions() gate.Options {
+	o := r.Rules
+	o.ProbeTLS = slices.ContainsFunc(r.Cases, runner.NeedsTLS)
+	if !r.everyProfile && !o.New {
+		o.ProbeFor = append([]*scenario.Case{}, r.Cases...) // not nil, even without cases
+	}
+	o.Complete = r.everyProfile && r.Invalid == nil
+	return o
+}
+
+// markSpentEntries marks the entries for one change that the reference's commit already has, in whichever file. base may be nil.
+func (r *opened) markSpentEntries(ctx context.Context, b *baseline.Baseline, base *linecov.Base) {
+	if base == nil || !r.Rules.New {
+		b.MadeAgainst("", nil)
+		return
+	}
+	warn := func(err error) {
+		if err != nil {
+			r.Output.Warn("the baselines of the base commit could not be read: " + safetext.Line(err.Error()))
+		}
+	}
+	b.MadeAgainst(base.Commit, func(file string) []byte {
+		text, err := base.File(ctx, file)
+		warn(err)
+		return text
+	})
+	if len(r.Rules.Baselines) > 0 {
+		texts, err := base.FilesMatching(ctx, `(ok|new)[^|]* once=[0-9a-f]+`)
+		warn(err)
+		for _, text := range texts {
+			b.MadeAgainst(base.Commit, func(string) []byte { return text })
+		}
+	}
+}
+
+// probedBase returns the base of the target's work tree, if the run is to give its changed lines probes without --changed-since.
+func (r *opened) probedBase(ctx context.Context, base *linecov.Base) *linecov.Base {
+	if base == nil || r.Command != commandRun || !r.Rules.New && r.Servers.Base == "" {
+		return nil
+	}
+	own, err := base.In(ctx, r.Servers.WorkTree(ctx))
+	if err != nil || own.IsUnchanged(ctx) { // without a work tree, no line has changed
+		return nil
+	}
+	return own
+}
+
+// completeCases adds the live sheets, and repeats the cases for --times. A run of all cases also gains those for Valkey's dialect if a
+// server speaks it, and those about TLS if two builds have it.
+func (r *opened) completeCases(ctx context.Context) (err error) {
+	var gained []*scenario.Case
+	if r.everyProfile {
+		if gained, err = selection.OfProfiles(r.suite.SpeaksValkey(), r.suite.TestsTLS(ctx)); err != nil {
+			return err
+		}
+	}
+	if gained != nil {
+		gained = r.ofShard(r.Options, gained)
+	}
+	sheets, err := r.filter.Live(ctx, r.suite, r.shard())
+	r.Cases = slices.Repeat(slices.Concat(r.Cases, gained, sheets), max(1, r.Times))
+	return err
+}
+
+func (r *opened) evidenceOptions(ctx context.Context) evidence.Options {
+	target := r.suite.Target.Identity()
+	if target.How == oracle.Command && target.Digest == "" {
+		target.Digest = gate.DigestOfCommand(target.Argv)
+	}
+	o := evidence.Options{
+		Dir: r.Output.Dir, Command: r.Command, Args: r.Args, Seed: r.Seed, BuiltIn: !fileutil.InCheckout(), Recorded: r.suite.Recorded(),
+		Target: &target, TargetFlags: append(r.Rules.FeatureWords(), transport.Flags(ctx)...),
+		AllowNet: loopback.In(ctx).Nets(), Baseline: r.Rules.Baselines, Policy: r.Rules.Policy(),
+		Render: report.HTML, Markdown: report.Markdown, Table: report.Compatibility,
+	}
+	if r.failed != nil {
+		o.Args = slices.Concat(o.Args, r.failed.Adopted)
+	}
+	if r.Rules.New {
+		o.TargetFlags = append(o.TargetFlags, "--new")
+	}
+	if r.Rules.AllowAdditions {
+		o.TargetFlags = append(o.TargetFlags, "--allow-additions")
+	}
+	if r.suite.Oracle != nil {
+		o.Oracle = new(r.suite.Oracle.Identity())
+	}
+	o.OracleFlag, o.TargetFlag = r.Servers.Named() // a control has no target
+	return o
+}
+
+// needNoOracle reports whether every case runs on the target alone or against its own expected blocks.
+func needNoOracle(cases []*scenario.Case) bool {
+	return len(cases) > 0 && !slices.ContainsFunc(cases, func(c *scenario.Case) bool { return !c.Header.TargetOnly && !c.Header.OwnAnswers })
+}
+
+// skipHeld returns a function that gives the reason for skipping a target-only case: a hold line selects one of its packets.
+func skipHeld(set *known.Set) (func(*scenario.Case) string, error) {
+	var holds []*quirks.List
+	var reasons []string
+	for file, h := range set.Holds() {
+		list, err := new(quirks.List).With([]string{h.When})
+		if err != nil {
+			return nil, fmt.Errorf("%s:%d: %w", file, h.Line, err)
+		}
+		holds, reasons = append(holds, list), append(reasons, fmt.Sprintf("held back: %s (%s:%d)", h.Reason, file, h.Line))
+	}
+	return func(c *scenario.Case) string {
+		for i, list := range holds {
+			if c.Header.TargetOnly && list.HeldBy(c) != "" {
+				return reasons[i]
+			}
+		}
+		return ""
+	}, nil
+}

@@ -1,0 +1,164 @@
+package running
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
+	"github.com/slotdiff/slotdiff/internal/app/regression"
+	"github.com/slotdiff/slotdiff/internal/app/selection"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+)
+
+// Request says what to run.
+type Request struct {
+	// Args are patterns of cases. For run, they may also name traces, schedules and bugs. Without any, all cases run.
+	Args               []string
+	Profiles, Commands []string
+	Mixes              scenario.Mixes
+	// RestOf is the directory of a stopped run. If it is not empty, only what that run has left is selected.
+	RestOf string
+	// Failed is nil without --failed.
+	Failed *Failed
+	// Episodes are those of the fuzzers, and Tests takes the regression tests among Args.
+	Episodes fuzzphase.Plans
+	Tests    regression.Tests
+
+	// Given, if not nil, has cases that the caller has found itself. It replaces all fields above.
+	Given *Given
+}
+
+// Given has the cases of a [Request] that names none.
+type Given struct {
+	Cases []*scenario.Case
+	// Live selects live sheets besides.
+	Live selection.Filter
+	// replay is nil unless the cases are replayed.
+	replay *replayHooks
+}
+
+// Selection is the result of the first phase. [open] adds the cases that depend on the servers.
+type Selection struct {
+	// Cases are those of the shard.
+	Cases []*scenario.Case
+	Tests regression.Tests
+	// Invalid has the errors of the selected files that were left out. It may be nil.
+	Invalid error
+
+	episodes fuzzphase.Plans
+	filter   selection.Filter
+	failed   *Failed
+	replay   *replayHooks
+	// id identifies the cases of all shards. It is empty without --shard.
+	id string
+
+	unnamed      bool // the cases were selected without a name or pattern
+	everyProfile bool // neither a pattern nor a profile narrows the selection
+	allCases     bool // every case was selected
+	partial      bool // earlier results of the other cases complete the compatibility table
+}
+
+// Select is the first phase. It reads files, but starts and writes nothing. The options must have been checked.
+func Select(ctx context.Context, o Options, r Request) (Selection, error) {
+	switch {
+	case r.Given != nil:
+		s := Selection{filter: r.Given.Live, replay: r.Given.replay}
+		s.Cases = s.ofShard(o, r.Given.Cases)
+		return s, nil
+	case o.Servers.Control:
+		return selectForControl(o, r.Args)
+	}
+	return selectForRun(ctx, o, r)
+}
+
+func selectForControl(o Options, patterns []string) (Selection, error) {
+	cases, invalid, err := selection.Valid(patterns, scenario.MixesListed)
+	if err != nil {
+		return Selection{}, err
+	}
+	s := Selection{Invalid: invalid, unnamed: len(patterns) == 0, everyProfile: len(patterns) == 0}
+	s.Cases = s.ofShard(o, scenario.Files(cases)) // without a target, all mixes of a case are the same
+	return s, nil
+}
+
+func selectForRun(ctx context.Context, o Options, r Request) (s Selection, err error) {
+	if r.Failed != nil {
+		if r.Args, err = r.Failed.cases(ctx, o, r.Args); err != nil {
+			return s, exit.Prefixed("--failed", err)
+		}
+	}
+	s = Selection{Tests: r.Tests, episodes: r.Episodes, failed: r.Failed, unnamed: len(r.Args) == 0, partial: r.Failed != nil || len(r.Commands) > 0}
+	patterns, err := s.Tests.Take(r.Args, o.shard(), o.Servers, o.Output.Dir)
+	if err != nil {
+		return s, err
+	}
+	if len(patterns) > 0 || s.unnamed {
+		s.filter = selection.Filter{Patterns: patterns, Profiles: r.Profiles, Commands: r.Commands, Sheets: o.Rules.New}
+		if s.Cases, s.Invalid, err = s.filter.Stored(r.Mixes); err != nil {
+			return s, err
+		}
+	}
+	if s.Cases, err = catalog.Sending(s.Cases, r.Commands); err != nil {
+		return s, exit.Prefixed("--command", err)
+	}
+	s.Cases = s.ofShard(o, s.Cases)
+	s.everyProfile = s.unnamed && len(r.Profiles) == 0 && len(r.Commands) == 0
+	if r.RestOf != "" {
+		err = s.keepRestOf(r.RestOf)
+	}
+	s.allCases = s.everyProfile && o.Shard == "" && r.Mixes == scenario.MixesListed && s.Invalid == nil
+	return s, err
+}
+
+// ofShard returns the cases of the run's shard, and notes of which cases that is a share.
+func (s *Selection) ofShard(o Options, all []*scenario.Case) []*scenario.Case {
+	if o.Shard == "" {
+		return all
+	}
+	s.id = selection.ID(all)
+	return catalog.Shard(all, o.shard().Index, o.shard().Count)
+}
+
+// keepRestOf narrows the selection to the cases and episodes that the stopped run in a directory has left.
+func (s *Selection) keepRestOf(dir string) error {
+	if s.everyProfile { // that run has shown whether the profiles valkey and tls apply
+		gained, err := selection.OfProfiles(true, true)
+		if err != nil {
+			return err
+		}
+		s.Cases, s.everyProfile = append(s.Cases, gained...), false
+	}
+	sum, err := evidence.ReadSummary(dir)
+	if err != nil {
+		return fmt.Errorf("--rest-of: %w", err)
+	}
+	s.episodes.Resume(sum)
+	switch onlyEpisodes := len(sum.NotRun) == 0 && fuzzphase.HasLeftEpisodes(sum); {
+	case onlyEpisodes && (s.episodes.Swarm.Searches() || s.episodes.Bus.Searches()):
+		s.Cases, s.filter.Sheets = nil, false
+		return nil
+	case onlyEpisodes:
+		return fmt.Errorf("--rest-of %s: that run has left only episodes of the fuzzers; repeat its arguments", dir)
+	case len(sum.NotRun) == 0:
+		return fmt.Errorf("--rest-of %s: that run got to all its cases", dir)
+	}
+	s.filter.Rest = sum.NotRun
+	s.Cases = slices.DeleteFunc(s.Cases, func(c *scenario.Case) bool { return !slices.Contains(sum.NotRun, c.Name()) })
+	if hasSheets := s.filter.Sheets && slices.ContainsFunc(sum.NotRun, selection.IsLive); len(s.Cases) == 0 && !hasSheets {
+		return fmt.Errorf("--rest-of %s: none of the cases that it left, such as %s, is selected; repeat that run's arguments",
+			dir, sum.NotRun[0])
+	}
+	return nil
+}
+
+// withInvalid adds the files that were left out to the error of a run, which may be nil.
+func (s *Selection) withInvalid(o Options, err error) error {
+	if s.Invalid == nil {
+		return err
+	}
+	return selection.WithInvalid(RecordFailure(o, err), s.Invalid) // afterward, a failure would look like a result
+}

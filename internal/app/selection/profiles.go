@@ -1,0 +1,72 @@
+package selection
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
+)
+
+// This file loads the profiles that a default run leaves out.
+
+// Unsafe returns the cases of the unsafe profile. They are selected only by --profile unsafe or by a pattern below unsafe/.
+func Unsafe() ([]*scenario.Case, error) {
+	list, err := quirks.Load()
+	if err != nil {
+		return nil, err
+	}
+	packets, err := list.Cases()
+	if err != nil {
+		return nil, err
+	}
+	commands, err := bugs.CommandCases()
+	if err != nil {
+		return nil, err
+	}
+	sheets, err := packetmatrix.Unsafe()
+	return slices.Concat(packets, commands, sheets), err
+}
+
+// optInCases returns the cases of the profiles that a default run leaves out, if a pattern names them.
+func optInCases(patterns []string) (cases []*scenario.Case, err error) {
+	for _, p := range []struct {
+		name string
+		load func() ([]*scenario.Case, error)
+	}{{profile.Unsafe, Unsafe}, {profile.Fixes, bugs.FixCases}, {profile.Valkey, catalog.Valkey}, {profile.TLS, catalog.TLS}} {
+		if !slices.ContainsFunc(patterns, func(pattern string) bool { return pattern == p.name || strings.HasPrefix(pattern, p.name+"/") }) {
+			continue
+		}
+		more, err := p.load()
+		if err != nil {
+			return nil, err
+		}
+		cases = append(cases, more...)
+	}
+	return cases, nil
+}
+
+// patternsFor returns the patterns of a run. Without any, --profile unsafe and fixes add their cases to all the others.
+func patternsFor(args, profiles []string) []string {
+	optIn := slices.DeleteFunc(slices.Clone(profiles), func(p string) bool { return !profile.OptIn(p) })
+	if len(args) == 0 && len(optIn) > 0 {
+		return append([]string{"**"}, optIn...)
+	}
+	return args
+}
+
+// OfProfiles returns the cases of the profiles valkey and tls that are wanted.
+func OfProfiles(valkey, tls bool) ([]*scenario.Case, error) {
+	var names []string
+	if valkey {
+		names = append(names, profile.Valkey)
+	}
+	if tls {
+		names = append(names, profile.TLS)
+	}
+	return optInCases(names)
+}

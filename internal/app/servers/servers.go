@@ -1,0 +1,111 @@
+// Package servers interprets the flags that name the two servers of a command: it opens them, finds the commits of their builds, and
+// isolates them from the network. It runs no case.
+package servers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/app/reporting"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// None is the --oracle of a campaign without a reference.
+const None = string(oracle.SpecNone)
+
+// Flags name the servers.
+type Flags struct {
+	// Oracle and Target have the syntax of [oracle.ParseSpec]. The Target of a control may be empty.
+	Oracle, Target string
+	// Base is the git revision of the reference. It may be empty.
+	Base string
+	// Control makes a second instance of the reference the target.
+	Control bool
+	// Pace is [sides.Options].Pace.
+	Pace int
+}
+
+// Check returns an error if a server that is named cannot be parsed.
+func (f Flags) Check() error {
+	for flag, s := range map[string]string{"--oracle": f.Oracle, "--target": f.Target} {
+		if _, err := oracle.ParseSpec(s); err != nil && s != "" {
+			return fmt.Errorf("%s: %w", flag, err)
+		}
+	}
+	return nil
+}
+
+// Named returns --oracle and --target for a replay command. Each is empty if it is the default.
+func (f Flags) Named() (oracleFlag, targetFlag string) {
+	if f.Oracle != sides.DefaultOracle {
+		oracleFlag = f.Oracle
+	}
+	if f.Target != sides.DefaultTarget {
+		targetFlag = f.Target
+	}
+	return oracleFlag, targetFlag
+}
+
+// NamesReference reports whether the user has named a server as the reference. A recording is none, and the default leaves the choice to
+// slotdiff.
+func (f Flags) NamesReference() bool {
+	spec, err := oracle.ParseSpec(f.Oracle)
+	return err != nil || spec.Kind != oracle.SpecAuto && spec.Kind != oracle.SpecRecorded && spec.Kind != oracle.SpecNone
+}
+
+// RefuseForSimulator returns an error if the user has named a server for a file that runs in the simulator, where it would be ignored.
+func (f Flags) RefuseForSimulator(file string) error {
+	var name string
+	switch {
+	case f.Target != sides.DefaultTarget:
+		name = "--target"
+	case f.NamesReference():
+		name = "--oracle"
+	default:
+		return nil
+	}
+	return fmt.Errorf("%s runs in the simulator of the bundled node, and starts no server; remove %s", file, name)
+}
+
+// Sides returns the options that open the servers. Without a reference, the recording stands in, because the case of a finding has its
+// expected answers.
+func (f Flags) Sides(progress io.Writer) sides.Options {
+	o := sides.Options{Oracle: f.Oracle, Target: f.Target, Control: f.Control, Pace: f.Pace, Progress: reporting.Lines(progress)}
+	if o.Oracle == None {
+		o.Oracle = gate.Recorded
+	}
+	return o
+}
+
+// OpenLive starts the two sides without a probe, for a command that only measures them. The caller must close them.
+func (f Flags) OpenLive(ctx context.Context, progress io.Writer) (*sides.Sides, error) {
+	opened, err := sides.Open(ctx, f.Sides(progress))
+	if err == nil && opened.Oracle == nil {
+		return nil, closeWithoutReference(opened)
+	}
+	return opened, err
+}
+
+// OpenForFuzzing opens and probes the sides of a campaign or a reduction. The caller must close them.
+func (f Flags) OpenForFuzzing(ctx context.Context, rules gate.Options, needsReference bool, progress io.Writer) (*gate.Suite, error) {
+	rules.Fuzzing = true
+	g, err := gate.New(rules)
+	if err != nil {
+		return nil, err
+	}
+	suite, err := g.Open(ctx, f.Sides(progress))
+	if err == nil && needsReference && suite.Oracle == nil {
+		return nil, closeWithoutReference(suite.Sides)
+	}
+	return suite, err
+}
+
+// closeWithoutReference closes sides that lack a live reference, and returns an error that says why they do.
+func closeWithoutReference(opened *sides.Sides) error {
+	return errors.Join(errors.New("needs a live reference. "+strings.Join(opened.Why, "\n")), opened.Close())
+}
