@@ -49,6 +49,12 @@ type Env struct {
 	// WantLeaks makes a driver end the servers of a sanitizer build cleanly, so that they report leaks. The driver reads the field when it is
 	// opened (crash.WantLeaks).
 	WantLeaks bool
+
+	// TargetFirst lets the target start its servers, and begin each step, before the reference. It is set for every other rerun of two builds,
+	// and runner.Run reads it (judge.Try).
+	TargetFirst bool
+	// GateEpisodes is the number of a gate's episodes over all shards, or zero outside a gate. bus.Open reads it (portion.Among).
+	GateEpisodes uint64
 }
 
 type key struct{}
