@@ -8,7 +8,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/harness/used"
@@ -22,12 +21,11 @@ func (r *run) steps() error {
 	r.prepare()
 	defer register.At(r.recording, 0)
 	defer r.endLoad()
-	watch := probes.WatchIn(r.recording)
-	defer watch.At(r.before + len(r.Trace.Steps) + 1)
+	defer r.watch.At(r.before + len(r.Trace.Steps) + 1)
 	for i := range r.Trace.Steps {
 		r.at = r.before + i + 1
 		register.At(r.recording, r.at)
-		watch.At(r.at)
+		r.watch.At(r.at)
 		began := r.now()
 		err := cmp.Or(r.step(&r.Trace.Steps[i]), r.ctx.Err())
 		r.Durations = append(r.Durations, r.now().Sub(began))

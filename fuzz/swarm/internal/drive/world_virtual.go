@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -90,12 +91,12 @@ func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Opt
 	defer slots.Release(1)
 	_, end := effort.Begin(ctx)
 	defer end()
+	var watch *probes.Watch
 	if o.Watched != nil {
-		watched, watch, err := o.Probes.Watch(ctx, o.Watched)
-		if err != nil {
+		var err error
+		if ctx, watch, err = o.Probes.Watch(ctx, o.Watched); err != nil {
 			return res, err
 		}
-		ctx = watched
 		defer func() {
 			res.Ran, err = watch.End()
 			failed = errors.Join(failed, err)
@@ -106,7 +107,7 @@ func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Opt
 		return res, err
 	}
 	defer w.Close()
-	c := &cluster{setup: t.Setup, server: s, world: virtualWorld{w}, patience: Patience, spent: true}
+	c := &cluster{setup: t.Setup, server: s, world: virtualWorld{w}, patience: Patience, watch: watch, spent: true}
 	c.ctx, c.cancel = context.WithCancel(w.Context())
 	if err = c.form(reference); err == nil {
 		began := c.now()
