@@ -18,6 +18,12 @@ import (
 // Names are those that the target lists and the reference does not. Commands are in upper case, such as "CLIENT CAPA".
 type Names struct{ Commands, Directives, Fields []string }
 
+// Allower is implemented by the engine that swarm.Open returns. The released options of that function have no field for --allow-additions.
+type Allower interface {
+	// AllowAdditions lets the answers pass that only show a new command. It must be called before the first episode.
+	AllowAdditions()
+}
+
 // The kinds of addition. One of them, a blank and the names make up [verdict.Cause].Added.
 const (
 	Command   = "command"

@@ -27,6 +27,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -106,6 +107,11 @@ func (e *Engine) Adjust(opts *campaign.Options, flags ...string) {
 
 // Scope returns LeftOut and Favored.
 func (e *Engine) Scope() (leftOut, favored []string) { return e.LeftOut, e.Favored }
+
+var _ addition.Allower = (*Engine)(nil)
+
+// AllowAdditions implements [addition.Allower].
+func (e *Engine) AllowAdditions() { e.gains.allowed = true }
 
 // Name implements [campaign.Engine].
 func (*Engine) Name() string { return "swarm" }
