@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/campaignenv"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
@@ -33,12 +34,6 @@ const yieldAfter = time.Second
 
 // never is later than any campaign ends.
 const never = 100 * 365 * 24 * time.Hour
-
-// The context of an episode has the timetable, and the context that [Overtime] returns.
-type (
-	timetableKey struct{}
-	overtimeKey  struct{}
-)
 
 // timetable says how long after its start an engine's campaign stops each kind of work. It is unused without a duration.
 type timetable struct {
@@ -133,10 +128,11 @@ func (r *runner) follow(ctx context.Context, plan timetable) (p phases, release 
 	context.AfterFunc(p.confirming, r.tri.Stop)
 	context.AfterFunc(until(ctx, plan.reducing), r.tri.StopReducing)
 
-	ctx, r.stop = context.WithCancel(context.WithValue(ctx, overtimeKey{}, until(p.confirming, plan.overtime)))
+	ctx, r.stop = context.WithCancel(withOvertime(ctx, until(p.confirming, plan.overtime)))
 	p.search = ctx
 	if r.opts.Duration > 0 {
-		search, end := context.WithTimeout(context.WithValue(ctx, timetableKey{}, plan), plan.firstEpisode)
+		deadlines := &campaignenv.Deadlines{Start: plan.start, Shrinking: plan.shrinking, Overtime: plan.overtime}
+		search, end := context.WithTimeout(campaignenv.With(ctx, func(env *campaignenv.Env) { env.Deadlines = deadlines }), plan.firstEpisode)
 		p.search = search
 		go r.endSearch(search, plan, end)
 	}
@@ -166,28 +162,30 @@ func (r *runner) endSearch(search context.Context, plan timetable, end func()) {
 // Overtime returns the context in which to ask the reference about a failure. It outlasts ctx, which is the episode's, by a few
 // seconds.
 func Overtime(ctx context.Context) context.Context {
-	if overtime, ok := ctx.Value(overtimeKey{}).(context.Context); ok {
+	if overtime := campaignenv.Of(ctx).Overtime; overtime != nil {
 		return overtime
 	}
 	return ctx
 }
 
 // WithOvertime returns a context for work outside a campaign. Whatever deadline is added to it, its [Overtime] is ctx.
-func WithOvertime(ctx context.Context) context.Context {
-	return context.WithValue(ctx, overtimeKey{}, ctx)
+func WithOvertime(ctx context.Context) context.Context { return withOvertime(ctx, ctx) }
+
+func withOvertime(ctx, overtime context.Context) context.Context {
+	return campaignenv.With(ctx, func(env *campaignenv.Env) { env.Overtime = overtime })
 }
 
 // Allows reports whether [Overtime] lasts for at least d more. ctx is the episode's.
 func Allows(ctx context.Context, d time.Duration) bool {
-	plan, ok := ctx.Value(timetableKey{}).(timetable)
-	return !ok || plan.overtime-time.Since(plan.start) >= d
+	ends := campaignenv.Of(ctx).Deadlines
+	return ends == nil || ends.Overtime-time.Since(ends.Start) >= d
 }
 
 // ShrinkUntil returns when an engine has to stop shrinking: after its budget, or shortly before the time is up. An episode may go on for
 // longer than that. ctx is the episode's.
 func ShrinkUntil(ctx context.Context, budget time.Duration) time.Time {
-	if plan, ok := ctx.Value(timetableKey{}).(timetable); ok {
-		budget = min(budget, plan.shrinking-time.Since(plan.start))
+	if ends := campaignenv.Of(ctx).Deadlines; ends != nil {
+		budget = min(budget, ends.Shrinking-time.Since(ends.Start))
 	}
 	return time.Now().Add(budget)
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/campaignenv"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
@@ -29,17 +30,15 @@ type turn struct {
 	err     error
 }
 
-type turnKey struct{}
-
 // timedTurn returns the turn of a context. ok is false if there is none, or the campaign has no duration.
 func timedTurn(ctx context.Context) (t *turn, ok bool) {
-	t, ok = ctx.Value(turnKey{}).(*turn)
+	t, ok = campaignenv.Of(ctx).Turn.(*turn)
 	return t, ok && !t.deadline.IsZero()
 }
 
 // queueIn returns the queue of the campaign that a context belongs to.
 func queueIn(ctx context.Context) *triage.Queue {
-	if t, ok := ctx.Value(turnKey{}).(*turn); ok {
+	if t, ok := campaignenv.Of(ctx).Turn.(*turn); ok {
 		return t.queue
 	}
 	return triage.NewQueue()
@@ -48,7 +47,8 @@ func queueIn(ctx context.Context) *triage.Queue {
 // start runs the turn in the background, and returns when the next turn may begin.
 func (t *turn) start(ctx context.Context, run func(context.Context) (*Summary, error)) {
 	t.yielded, t.drained, t.resumed, t.done = make(chan struct{}), make(chan struct{}), make(chan struct{}), make(chan struct{})
-	ctx = register.WithClaim(context.WithValue(ctx, turnKey{}, t), t.suspended.Load)
+	ctx = campaignenv.With(ctx, func(env *campaignenv.Env) { env.Turn = t })
+	ctx = register.WithClaim(ctx, t.suspended.Load)
 	go func() {
 		defer close(t.done)
 		t.summary, t.err = run(ctx)

@@ -6,49 +6,47 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/campaignenv"
 )
 
 // Meter sums up work. The zero value has none.
 type Meter struct{ search, reruns atomic.Int64 }
 
-// span is where work is added, and whether a span within this one has added its own.
-type span struct {
-	sum    *atomic.Int64
-	nested *atomic.Bool
-}
-
-type spanKey struct{}
-
 // Reruns returns a context whose work counts as reruns.
-func (m *Meter) Reruns(ctx context.Context) context.Context { return with(ctx, &m.reruns) }
+func (m *Meter) Reruns(ctx context.Context) context.Context {
+	return with(ctx, &campaignenv.Timer{Sum: &m.reruns})
+}
 
 // Search returns a context whose work counts as search.
-func (m *Meter) Search(ctx context.Context) context.Context { return with(ctx, &m.search) }
-
-func with(ctx context.Context, sum *atomic.Int64) context.Context {
-	return context.WithValue(ctx, spanKey{}, span{sum, new(atomic.Bool)})
+func (m *Meter) Search(ctx context.Context) context.Context {
+	return with(ctx, &campaignenv.Timer{Sum: &m.search})
 }
 
-// Begin counts the time until end is called as work, unless work begins in the returned context. An engine can so leave out the time for
-// which its inputs only wait for their turn. Outside a campaign it does nothing.
+func with(ctx context.Context, timer *campaignenv.Timer) context.Context {
+	return campaignenv.With(ctx, func(env *campaignenv.Env) { env.Timer = timer })
+}
+
+// Begin starts a timer, and end stops it. If timers nest, only the innermost counts. An engine can so leave out the time for which its inputs only
+// wait for their turn. Outside a campaign, Begin does nothing.
 func Begin(ctx context.Context) (_ context.Context, end func()) {
-	outer, ok := ctx.Value(spanKey{}).(span)
-	if !ok {
+	outer := campaignenv.Of(ctx).Timer
+	if outer == nil {
 		return ctx, func() {}
 	}
-	outer.nested.Store(true)
-	own, began := span{outer.sum, new(atomic.Bool)}, time.Now()
-	return context.WithValue(ctx, spanKey{}, own), func() {
-		if !own.nested.Load() {
-			own.sum.Add(int64(time.Since(began)))
+	outer.Nested.Store(true)
+	own, began := &campaignenv.Timer{Sum: outer.Sum}, time.Now()
+	return with(ctx, own), func() {
+		if !own.Nested.Load() {
+			own.Sum.Add(int64(time.Since(began)))
 		}
 	}
 }
 
-// Defer says that the work of ctx is only what begins in it. If nothing does, as in an episode that is cut off while it waits, none is counted.
+// Defer stops counting ctx's own time; only nested Begin calls count. An episode that is cut off while it waits then adds no work.
 func Defer(ctx context.Context) {
-	if outer, ok := ctx.Value(spanKey{}).(span); ok {
-		outer.nested.Store(true)
+	if outer := campaignenv.Of(ctx).Timer; outer != nil {
+		outer.Nested.Store(true)
 	}
 }
 

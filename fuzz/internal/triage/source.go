@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/campaignenv"
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
@@ -45,16 +46,14 @@ func (q *Queue) NewSource(t *Triage, l Limits) *Source {
 	return &Source{queue: q, triage: t, limits: l, running: map[string]int{}, finished: map[string]bool{}}
 }
 
-type sourceKey struct{}
-
 // Context returns the context for the episodes and the tasks of the source.
 func (s *Source) Context(ctx context.Context) context.Context {
-	return context.WithValue(ctx, sourceKey{}, s)
+	return campaignenv.With(ctx, func(env *campaignenv.Env) { env.Source = s })
 }
 
 // sourceIn returns the source in ctx. Outside a campaign, it returns a new source with its own queue.
 func sourceIn(ctx context.Context) *Source {
-	if s, ok := ctx.Value(sourceKey{}).(*Source); ok {
+	if s, ok := campaignenv.Of(ctx).Source.(*Source); ok {
 		return s
 	}
 	return NewQueue().NewSource(nil, Limits{Workers: 1, Episodes: 1})
