@@ -173,7 +173,7 @@ func parseIP(words []string) (term, error) {
 }
 
 func extType(name string) (bus.ExtType, bool) {
-	for _, t := range []bus.ExtType{bus.ExtHostname, bus.ExtNodename, bus.ExtForgotten, bus.ExtShardID, bus.ExtSecret} {
+	for t := range bus.ExtType(bus.ExtCount) {
 		if t.String() == name {
 			return t, true
 		}

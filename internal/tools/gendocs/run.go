@@ -12,6 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/references"
 )
 
 // server is a server that docs/generated/servers.md covers.
@@ -21,15 +22,15 @@ type server struct {
 	baseline string // its built-in baseline, if any
 }
 
-var servers = []server{
-	{"slotnode", "bundled", ""},
-	{"redis-7.0", "redis@7.0", "redis-7.0"},
-	{"redict-7.3", "redict@7.3", "redict-7.3"},
-	{"redis-8.0", "redis@8.0", "redis-8.0"},
-	{"valkey-8.1", "valkey@8.1", "valkey-8.1"},
-	{"valkey-9.1", "valkey@9.1", "valkey-9.1"},
-	{"miniredis", "cmd:miniredis 127.0.0.1:{port}", ""},
-}
+// servers has the bundled node, the references with answers of their own from the lowest series to the highest, and a young server.
+var servers = func() []server {
+	all, refs := []server{{"slotnode", "bundled", ""}}, references.WithOwnAnswers()
+	slices.SortStableFunc(refs, references.CompareSeries)
+	for _, r := range refs {
+		all = append(all, server{r.Name(), r.Spec(), r.Name()})
+	}
+	return append(all, server{"miniredis", "cmd:miniredis 127.0.0.1:{port}", ""})
+}()
 
 // serverRun is the result of all cases with one server as the target. It is the content of a file in fixtures/servers.
 type serverRun struct {
