@@ -1,6 +1,6 @@
 //go:build slow
 
-package campaign_test
+package campaigntest
 
 import (
 	"context"
