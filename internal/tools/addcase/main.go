@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 )
@@ -36,9 +37,9 @@ func main() {
 	}
 }
 
-func goCommand(args []string) error {
+func goCommand(stdout io.Writer, args []string) error {
 	cmd := exec.Command("go", args...)
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.Stdout, cmd.Stderr = stdout, os.Stderr
 	return cmd.Run()
 }
 
@@ -46,7 +47,7 @@ func goCommand(args []string) error {
 type adder struct {
 	dir       string
 	out       io.Writer
-	goCommand func(args []string) error
+	goCommand func(stdout io.Writer, args []string) error
 }
 
 // add creates the file of a case, or does the steps for it, beginning with the one called from.
@@ -68,6 +69,9 @@ func (a adder) add(name, from string) error {
 		return nil
 	}
 	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(file, scenario.Format(c), 0o644); err != nil { // the repository has its cases in canonical form
 		return err
 	}
 	for _, s := range todo {

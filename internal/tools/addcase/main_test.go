@@ -24,9 +24,10 @@ var (
 // fake returns an adder whose directory has the case with this text, unless the text is empty. Commands that contain failing fail.
 func fake(t *testing.T, text, failing string) (a adder, ran *[]string) {
 	ran = new([]string)
-	a = adder{dir: t.TempDir(), out: io.Discard, goCommand: func(args []string) error {
+	a = adder{dir: t.TempDir(), out: io.Discard, goCommand: func(stdout io.Writer, args []string) error {
 		command := strings.Join(args, " ")
 		*ran = append(*ran, command)
+		fmt.Fprint(stdout, "{}")
 		if failing != "" && strings.Contains(command, failing) {
 			return errors.New("exit status 1")
 		}
@@ -92,6 +93,34 @@ func TestFailedStepStopsAndCanBeResumed(t *testing.T) {
 	}
 	if (*ran)[0] != "run ./cmd/slotdiff run "+name || !slices.Contains(*ran, "generate ./...") {
 		t.Errorf("ran %q, want the steps after tls", *ran)
+	}
+}
+
+func TestRunWithoutTheBusMayLeaveTheCaseOut(t *testing.T) {
+	for summary, passes := range map[string]bool{
+		`{"cases": [{"verdict": "skip"}]}`:                      true,
+		`{"cases": [{"verdict": "fail"}]}`:                      false,
+		`{"cases": [{"verdict": "skip"}, {"verdict": "fail"}]}`: false,
+		`{"cases": [{"verdict": "pass"}]}`:                      false, // the run has failed for another reason
+		"no summary":                                            false,
+	} {
+		a := adder{out: io.Discard, goCommand: func(stdout io.Writer, _ []string) error {
+			fmt.Fprint(stdout, summary)
+			return errors.New("exit status 1")
+		}}
+		if err := a.runOrLeaveOut(nil); (err == nil) != passes {
+			t.Errorf("%s: got %v", summary, err)
+		}
+	}
+}
+
+func TestCaseIsPutInCanonicalForm(t *testing.T) {
+	a, _ := fake(t, written, "")
+	if err := a.add(name, "record"); err != nil {
+		t.Fatal(err)
+	}
+	if text := string(setuptest.Read(t, filepath.Join(a.dir, name+".case"))); !strings.Contains(text, "class:    edge\n") {
+		t.Errorf("the header is not aligned:\n%s", text)
 	}
 }
 

@@ -1,11 +1,15 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 // step is one command that a new case must pass.
@@ -17,6 +21,8 @@ type step struct {
 	remedy string
 	// unless is the need that exempts a case from the step, or empty.
 	unless string
+	// mayNotRun is set for a slotdiff run that may leave the case out, although its exit code is then 1.
+	mayNotRun bool
 }
 
 const (
@@ -30,7 +36,7 @@ var steps = []step{
 	{name: "lag", command: slotdiff + "control NAME --times 10 --lag 1s", remedy: makeReliable},
 	{name: "tls", command: slotdiff + "control NAME --times 10 --tls", remedy: `if the case holds only without TLS, add "needs: plaintext"`, unless: "plaintext"},
 	{name: "node", command: slotdiff + "run NAME", remedy: "if the bundled node differs from Redis, fix the node"},
-	{name: "no-bus", command: slotdiff + "run NAME --without bus,nodes-conf", remedy: `if the case only works with puppets, add "needs: bus"`, unless: "bus"},
+	{name: "no-bus", command: slotdiff + "run NAME --without bus,nodes-conf", remedy: `if the case only works with puppets, add "needs: bus"`, mayNotRun: true},
 	{name: "references", command: "run ./internal/tools/recordrefs NAME", remedy: "if a reference cannot be fetched, slotdiff oracle get says why"},
 	{name: "waits", command: "run ./internal/tools/recordwaits NAME", remedy: "it needs Redis 8.6, and slotdiff oracle get auto says why there is none"},
 	{name: "generate", command: "generate ./...", remedy: "fix what the generator reports"},
@@ -60,8 +66,41 @@ func (a adder) do(s step, name string, c *scenario.Case) error {
 	}
 	command := strings.ReplaceAll(s.command, "NAME", name)
 	fmt.Fprintf(a.out, "== %s: go %s\n", s.name, command)
-	if err := a.goCommand(strings.Fields(command)); err != nil {
+	var err error
+	if s.mayNotRun {
+		err = a.runOrLeaveOut(strings.Fields(command))
+	} else {
+		err = a.goCommand(a.out, strings.Fields(command))
+	}
+	if err != nil {
 		return fmt.Errorf("step %s failed (%w); %s\nIf you change the case, start again. Otherwise resume: just add-case %[4]s -from %[1]s", s.name, err, s.remedy, name)
 	}
 	return nil
+}
+
+// runOrLeaveOut does a slotdiff run, which must pass the case or leave it out.
+func (a adder) runOrLeaveOut(args []string) error {
+	var stdout bytes.Buffer
+	runErr := a.goCommand(&stdout, append(args, "--format", "json"))
+	var summary struct {
+		Cases []struct {
+			Case, Cause string
+			Verdict     verdict.Verdict
+		}
+	}
+	if err := json.Unmarshal(stdout.Bytes(), &summary); err != nil {
+		return cmp.Or(runErr, err)
+	}
+	leftOut := false
+	for _, c := range summary.Cases {
+		fmt.Fprintln(a.out, c.Verdict, c.Case, c.Cause)
+		if c.Verdict != verdict.Pass && c.Verdict != verdict.Skip {
+			return runErr
+		}
+		leftOut = leftOut || c.Verdict == verdict.Skip
+	}
+	if leftOut {
+		return nil
+	}
+	return runErr
 }
