@@ -21,8 +21,6 @@ type Watch struct {
 // Aimed is a campaign's remark on an episode that was drawn from the hits of earlier ones.
 const Aimed = "the trace was aimed at a changed line"
 
-type watchKey struct{}
-
 // Watch returns the context in which to start the servers. lines are indexes of [Set.Lines]. Those servers have no probes on other lines.
 func (s *Set) Watch(ctx context.Context, lines []int) (context.Context, *Watch, error) {
 	var addresses []uint64
@@ -37,14 +35,7 @@ func (s *Set) Watch(ctx context.Context, lines []int) (context.Context, *Watch, 
 		return ctx, nil, errors.Join(err, file.Close(), os.Remove(file.Name()))
 	}
 	w := &Watch{set: s, lines: lines, file: file}
-	ctx = runenv.With(ctx, func(env *runenv.Env) { env.ProbeTable = file.Name() })
-	return context.WithValue(ctx, watchKey{}, w), w, nil
-}
-
-// WatchIn returns the watch of a context, or nil.
-func WatchIn(ctx context.Context) *Watch {
-	w, _ := ctx.Value(watchKey{}).(*Watch)
-	return w
+	return runenv.With(ctx, func(env *runenv.Env) { env.ProbeTable = file.Name() }), w, nil
 }
 
 // At says which step begins. Before the first call, the step is zero. w may be nil.
