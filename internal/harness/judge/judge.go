@@ -29,6 +29,7 @@ import (
 	"context"
 
 	"github.com/slotdiff/slotdiff/internal/base/parallel"
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -80,7 +81,8 @@ func Try(ctx context.Context, in Input, o Observation, p Policy) Trial {
 			more.Controls = max(more.Controls, min(in.Parallel, maxControls-tally.Controls))
 		}
 		table.Reruns = append(table.Reruns, Repeat(ctx, more.Reruns, in.Parallel, func(i int) Sample {
-			return in.Rerun(context.WithValue(ctx, targetFirst{}, p.Sequential && (tally.Runs+i)%2 == 0))
+			targetFirst := p.Sequential && (tally.Runs+i)%2 == 0
+			return in.Rerun(runenv.With(ctx, func(env *runenv.Env) { env.TargetFirst = targetFirst }))
 		})...)
 		table.Controls = append(table.Controls, Repeat(ctx, more.Controls, in.Parallel, func(i int) Sample {
 			return in.Control(ctx, tally.Controls+i, tally.Hits < tally.Runs)
@@ -88,11 +90,9 @@ func Try(ctx context.Context, in Input, o Observation, p Policy) Trial {
 	}
 }
 
-type targetFirst struct{}
-
 // TargetFirst reports whether a run is to start the target's servers before the reference's. The timers of the first side are ahead, which
 // can decide a race every time, so two builds take turns.
-func TargetFirst(ctx context.Context) bool { return ctx.Value(targetFirst{}) == true }
+func TargetFirst(ctx context.Context) bool { return runenv.Of(ctx).TargetFirst }
 
 // Repeat is [parallel.Repeat], by which all samples are taken.
 func Repeat[T any](ctx context.Context, n, width int, run func(i int) T) []T {

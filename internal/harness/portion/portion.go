@@ -1,20 +1,19 @@
 // Package portion divides the fixed inputs of a fuzzer among the numbered episodes of a gate, so that its shards together send each once.
 package portion
 
-import "context"
+import (
+	"context"
 
-type episodesKey struct{}
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
+)
 
 // Among returns the context in which to open an engine for a gate that has that many episodes over all shards.
 func Among(ctx context.Context, episodes uint64) context.Context {
-	return context.WithValue(ctx, episodesKey{}, episodes)
+	return runenv.With(ctx, func(env *runenv.Env) { env.GateEpisodes = episodes })
 }
 
 // Episodes returns that number. It is zero outside a gate.
-func Episodes(ctx context.Context) uint64 {
-	episodes, _ := ctx.Value(episodesKey{}).(uint64)
-	return episodes
-}
+func Episodes(ctx context.Context) uint64 { return runenv.Of(ctx).GateEpisodes }
 
 // Of returns the inputs of the episode with a number. Neighbors, which tend to cost the same, go to episodes that are far apart.
 func Of[T any](all []T, number, episodes uint64) (own []T) {
