@@ -70,10 +70,13 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 					return nil, fmt.Errorf("fuzz swarm: %w", err)
 				}
 				if rules.AllowAdditions {
-					ctx, opts.AllowedFields = addition.Allow(ctx), vocabulary.Added(ctx, env.Oracle, env.Target).Fields
+					opts.AllowedFields = vocabulary.Added(ctx, env.Oracle, env.Target).Fields
 				}
 				if engine, err = swarm.Open(ctx, env, opts); err != nil {
 					return nil, fmt.Errorf("fuzz swarm: %w", err)
+				}
+				if rules.AllowAdditions {
+					engine.(addition.Allower).AllowAdditions()
 				}
 				return engine, nil
 			},

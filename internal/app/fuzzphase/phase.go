@@ -16,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
-	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
@@ -149,9 +148,6 @@ func (p *phase) goesOnAfter(cases gate.Outcome) bool {
 }
 
 func (p *phase) start(ctx context.Context) {
-	if p.AllowAdditions || p.AllCases { // the cases have an entry for each new command
-		ctx = addition.Allow(ctx)
-	}
 	ctx, p.stop = context.WithCancel(ctx)
 	searched, endSearch := context.WithCancel(context.Background())
 	released, release := context.WithCancel(context.Background())

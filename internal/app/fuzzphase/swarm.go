@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
@@ -54,6 +55,9 @@ func openSwarm(ctx, limited context.Context, p *phase, opts *campaign.Options) (
 	engine, err := swarm.Open(ctx, env, own)
 	if err != nil {
 		return nil, err
+	}
+	if p.AllowAdditions || p.AllCases { // the cases have an entry for each new command
+		engine.(addition.Allower).AllowAdditions()
 	}
 	leftOut, favored := engine.Scope()
 	for _, line := range leftOut {

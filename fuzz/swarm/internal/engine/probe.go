@@ -16,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -48,7 +47,7 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 		reference := drive.NewPool(ctx, opts.Reference, nil)
 		e.reference, reference.Input = reference, e.inputOf
 		e.gains = gainsOf(opts.Target, opts.Reference)
-		e.gains.Fields, e.gains.allowed = opts.AllowedFields, addition.Allowed(ctx)
+		e.gains.Fields = opts.AllowedFields
 		if e.mayMix() {
 			e.formats = drive.ProbeFormats(ctx, opts.Target, opts.Reference)
 		}
