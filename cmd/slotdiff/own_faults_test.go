@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
@@ -143,7 +143,7 @@ func TestFaultsInThisProcess(t *testing.T) {
 			"node a\n----\nok\n\npuppet p\n----\nok\n\np dial a\n----\nok\n\np send PING times=2\n----\nok\n")
 		setuptest.Write(f, filepath.Join(f.dir, "first.case"), "node a\n----\nok\n\na PING\n----\n+PONG\n")
 		f.exits(3, "slotdiff run first.case flood.case --oracle recorded --parallel 1 --out out", "panic: in a case", ownbug.Notice, "report: ")
-		f.exits(replay.BisectAbort, "slotdiff replay --bisect flood.case --oracle recorded", ownbug.Notice)
+		f.exits(exit.BisectAbort, "slotdiff replay --bisect flood.case --oracle recorded", ownbug.Notice)
 	})
 	run("stray", func(f faulty) {
 		f.exits(3, campaign, "panic: in a goroutine", ownbug.Notice)

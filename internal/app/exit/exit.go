@@ -42,9 +42,6 @@ func Failed(why error) error { return With(outcome.Ending{FailedCheck: true}, wh
 // Undecided is [With] for a command whose own check has had no result.
 func Undecided(why error) error { return With(outcome.Ending{UndecidedCheck: true}, why) }
 
-// ForBisect replaces the code of err, which may be nil, by one that git bisect run understands.
-func ForBisect(code int, err error) error { return &coded{code: code, err: WithoutCode(err)} }
-
 // OfRerun passes on the exit code of a command that has run again in a second process, even if that code is 0. The second process has
 // done all the work and printed the result, so callers return this error as it is.
 func OfRerun(code int, err error) error { return &coded{code: code, err: err, rerun: true} }

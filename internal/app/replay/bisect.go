@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/exit"
@@ -14,44 +13,25 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// The exit codes of git bisect run.
-const (
-	BisectGood  = 0
-	BisectBad   = 1
-	BisectSkip  = 125
-	BisectAbort = 255
-)
-
-// BisectCode returns the exit code for a replay.
-func BisectCode(r *bugs.Result) int {
-	switch {
-	case r.Shows():
-		return BisectBad
-	case r.IsGone():
-		return BisectGood
-	}
-	return BisectSkip
-}
-
 // ForBisect translates the result of a replay for git bisect run, to which the usual codes 2 and 3 would mean "bad". target is the
 // value of --target.
 func (s *Seen) ForBisect(ctx context.Context, target string, err error) error {
-	code, c := BisectSkip, s.Confirmation
+	code, c := exit.BisectSkip, s.Confirmation
 	switch {
 	case ctx.Err() != nil:
-		code = BisectAbort
+		code = exit.BisectAbort
 	case s.Bisected != nil:
 		code = *s.Bisected
 	case s.Replayed != nil:
-		code = BisectCode(s.Replayed)
+		code = exit.BisectCode(s.Replayed)
 	case s.Results == nil && !isUnusable(target, err): // it would be the same for every commit
-		code = BisectAbort
+		code = exit.BisectAbort
 	case c != nil && (c.Shown || slices.ContainsFunc(s.Results, c.ShownBy)):
-		code = BisectBad
+		code = exit.BisectBad
 	case c != nil && c.Reached, c == nil && err == nil:
-		code = BisectGood
+		code = exit.BisectGood
 	case c == nil && slices.ContainsFunc(s.Results, func(r *verdict.Result) bool { return r.Verdict == verdict.Fail }):
-		code = BisectBad
+		code = exit.BisectBad
 	}
 	return exit.ForBisect(code, err)
 }
@@ -70,7 +50,7 @@ func isUnusable(target string, err error) bool {
 func AbortBisect(args []string, err error) error {
 	bisects := slices.ContainsFunc(args, func(arg string) bool { return arg == "--bisect" || arg == "--bisect=true" })
 	if bisects && err != nil && !exit.HasCode(err) {
-		return exit.ForBisect(BisectAbort, err)
+		return exit.ForBisect(exit.BisectAbort, err)
 	}
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -39,11 +40,11 @@ func TestOnlyItsOwnChangeMakesACommitBad(t *testing.T) {
 		also    outcome.Outcome
 		want    int
 	}{
-		"no change":                  {nil, outcome.Equal, BisectGood},
-		"another change":             {[]string{"GETRANGE"}, outcome.Different, BisectGood},
-		"its own, after another":     {[]string{"GETRANGE", "GET"}, outcome.AfterExcuse, BisectBad},
-		"another that may hide it":   {[]string{"SET"}, outcome.AfterExcuse, BisectSkip},
-		"a crash that ends the runs": {nil, outcome.AfterFailure, BisectSkip},
+		"no change":                  {nil, outcome.Equal, exit.BisectGood},
+		"another change":             {[]string{"GETRANGE"}, outcome.Different, exit.BisectGood},
+		"its own, after another":     {[]string{"GETRANGE", "GET"}, outcome.AfterExcuse, exit.BisectBad},
+		"another that may hide it":   {[]string{"SET"}, outcome.AfterExcuse, exit.BisectSkip},
+		"a crash that ends the runs": {nil, outcome.AfterFailure, exit.BisectSkip},
 	} {
 		sum := &campaign.Summary{Outcomes: outcome.Counts{Facts: outcome.Tally{row.also: 1}}}
 		for _, about := range row.changed {

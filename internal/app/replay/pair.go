@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -38,11 +39,11 @@ func (s *Saved) BisectPair(sum *campaign.Summary) (code int, line string) {
 	heading := pairHeadingOf(s.Bug.Text)
 	for _, g := range sum.Findings {
 		if text, err := os.ReadFile(g.Path); err == nil && pairHeadingOf(text) == heading {
-			return BisectBad, "the finding reproduces: " + g.Title
+			return exit.BisectBad, "the finding reproduces: " + g.Title
 		}
 	}
 	if slices.ContainsFunc(hiding, sum.Outcomes.Has) {
-		return BisectSkip, "the finding could not be tested, because another failure or difference may hide it: " + heading
+		return exit.BisectSkip, "the finding could not be tested, because another failure or difference may hide it: " + heading
 	}
-	return BisectGood, "the finding does not reproduce: " + heading
+	return exit.BisectGood, "the finding does not reproduce: " + heading
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
@@ -181,7 +181,7 @@ func (h *history) checkCommands(target *bugs.Target, file string, want tracker.A
 	h.must(err)
 	r := target.Replay(h.Context(), b, 0)
 	test, _ := r.AsTest(b.ID, nil, time.Time{})
-	got := fmt.Sprint(test.Verdict == verdict.Pass, replay.BisectCode(r), " ", r.Sentence())
+	got := fmt.Sprint(test.Verdict == verdict.Pass, exit.BisectCode(r), " ", r.Sentence())
 	prefix := map[tracker.Answer]string{
 		tracker.Yes: "false 1 the finding reproduces", tracker.No: "true 0 the finding does not", tracker.Unknown: "false 125 the finding could not",
 	}
