@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/portion"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -47,6 +48,9 @@ var (
 		"episodes-left": {commands: appendToExpiring, line: "run cluster/keyslot --swarm-episodes 2 --max-time 39s", exit: outcome.ExitNothing},
 		"no-bus":        {commands: []string{"PING"}, trigger: "GGGGGGGGGGGGGGGG", onBus: true, line: firstPackets + " --without bus"},
 		"unsafe-case":   {commands: []string{"PING"}, trigger: "2e5", onBus: true, line: withOnly("unsafe/lua_pattern_recursion")},
+	}
+	referenceFlags = map[refkind.Kind]string{
+		refkind.OtherBuild: " --new --oracle cmd:./redis", refkind.Trusted: " --oracle cmd:./redis", refkind.Recorded: " --oracle recorded", refkind.None: " --oracle none",
 	}
 	// faultScripts run in the place of a command, which is their ARGV.
 	faultScripts = map[excusetest.Fault]string{
@@ -84,9 +88,9 @@ func (s excuseScene) variables(command string, fault excusetest.Fault) string {
 
 func TestExcuses(t *testing.T) {
 	t.Parallel()
-	excusetest.Cross(t, excusetest.Redis, excuseScenes, func(t *testing.T, s excuseScene, fault excusetest.Fault) excusetest.Result {
+	excusetest.Cross(t, excusetest.Redis, excuseScenes, func(t *testing.T, s excuseScene, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
 		dir, mustRun := withRedis(t)
-		const builds = " --new --oracle cmd:./redis --target cmd:./faulty --baseline baseline.txt --out results"
+		builds := referenceFlags[kind] + " --target cmd:./faulty --baseline baseline.txt --out results"
 		replay := func(commands ...string) string {
 			writeFaulty(t, dir, s.variables(commands[len(commands)-1], fault))
 			const step = "\nmaster/c1 do "

@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
@@ -55,9 +56,9 @@ func TestExcuses(t *testing.T) {
 		"fatal-packet": {
 			site: atUndefined, excuse: outcomes.ReferenceStops, episodes: []*busgen.Episode{onePing()}, ofReference: excusetest.Crash, unreached: true,
 		},
-	}, func(t *testing.T, s scene, fault excusetest.Fault) excusetest.Result {
+	}, func(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
 		t.Helper()
-		return s.run(t, node, fault)
+		return s.run(t, node, kind, fault)
 	})
 }
 
@@ -77,7 +78,7 @@ func raisesEpoch() *busgen.Episode {
 }
 
 // run also requires that a fault at a site within reach has struck, and that the scene's excuse was counted in that very run.
-func (s scene) run(t *testing.T, node oracle.Driver, fault excusetest.Fault) (r excusetest.Result) {
+func (s scene) run(t *testing.T, node oracle.Driver, kind refkind.Kind, fault excusetest.Fault) (r excusetest.Result) {
 	t.Helper()
 	n, failures := &faultyNetwork{t: t, site: s.site}, register.New()
 	var strikes atomic.Int64
@@ -87,7 +88,7 @@ func (s scene) run(t *testing.T, node oracle.Driver, fault excusetest.Fault) (r 
 	if s.episodes == nil {
 		r = runUnsafeCase(ctx, t, target)
 	} else {
-		r = s.runCampaign(ctx, t, reference, target)
+		r = s.runCampaign(ctx, t, kind, reference, target)
 	}
 	switch {
 	case fault == "":
@@ -176,9 +177,9 @@ func (e fixedEpisodes) Episode(ctx context.Context, _ uint64) (campaign.Stats, [
 	return stats, found, err
 }
 
-func (s scene) runCampaign(ctx context.Context, t *testing.T, reference, target oracle.Driver) excusetest.Result {
+func (s scene) runCampaign(ctx context.Context, t *testing.T, kind refkind.Kind, reference, target oracle.Driver) excusetest.Result {
 	t.Helper()
-	e, err := Open(ctx, campaign.Env{Oracle: reference, Target: target}, 1)
+	e, err := Open(ctx, campaign.Env{Oracle: reference, Target: target, OnlyNew: kind == refkind.OtherBuild}, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -187,7 +188,7 @@ func (s scene) runCampaign(ctx context.Context, t *testing.T, reference, target 
 	// A failure goes to triage without a reduction, each step of which would wait for the crash or the hang.
 	e.references, e.reducers.pools = nil, nil
 	opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir()}
-	opts.Triage = triage.Options{Oracle: reference, Target: target, Times: 1, ReduceBudget: time.Nanosecond}
+	opts.Triage = triage.Options{Oracle: reference, Target: target, OnlyNew: kind == refkind.OtherBuild, Times: 1, ReduceBudget: time.Nanosecond}
 	fixed := fixedEpisodes{engine: e, episodes: s.episodes}
 	if s.site == atUndefined {
 		fixed.undefined = []sheetJob{missingExtensionJob(t)}

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -78,7 +79,7 @@ func (e *churning) Episode(ctx context.Context, _ uint64) (campaign.Stats, []tri
 	return e.Engine.Episode(ctx, churn)
 }
 
-func runScene(t *testing.T, s scene, fault excusetest.Fault) (r excusetest.Result) {
+func runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) (r excusetest.Result) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		e := fakeEngine(0)
@@ -102,7 +103,7 @@ func runScene(t *testing.T, s scene, fault excusetest.Fault) (r excusetest.Resul
 			return recordOf(fault, n, s.target), nil
 		}
 		opts := campaign.Options{Seed: 1, Execs: uint64(s.healthy) + 1, Dir: t.TempDir(), Serial: true, Target: oracle.Identity{How: oracle.Bundled}}
-		opts.Triage.OnlyNew = true
+		opts.Triage.OnlyNew = kind == refkind.OtherBuild
 		sum, err := campaign.Run(t.Context(), counted, opts)
 		if err != nil {
 			t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -76,14 +77,14 @@ func (e ofSceneSeed) Episode(ctx context.Context, _ uint64) (campaign.Stats, []t
 	return e.Engine.Episode(ctx, sceneSeed)
 }
 
-func runScene(t *testing.T, s scene, fault excusetest.Fault) (r excusetest.Result) {
+func runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) (r excusetest.Result) {
 	t.Helper()
 	stream := sceneStream(t)
 	ratetest.OnScriptedServers(t, s.build(stream, ""), s.build(stream, fault), func(ctx context.Context, t *testing.T, sides ratetest.Sides) {
 		e := inMemoryEngine(t, sides)
 		e.opts.Commands = sceneWindows
 		opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir(), Serial: true, Target: oracle.Identity{How: oracle.Bundled}}
-		opts.Triage = triage.Options{Oracle: sides.Reference, Target: sides.Target, OnlyNew: true, Parallel: 1}
+		opts.Triage = triage.Options{Oracle: sides.Reference, Target: sides.Target, OnlyNew: kind == refkind.OtherBuild, Parallel: 1}
 		sum, err := campaign.Run(ctx, ofSceneSeed{e}, opts)
 		if err != nil {
 			t.Fatal(err)

@@ -20,12 +20,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// scene is a case with its two builds. The zero value is a run of two builds whose fault is in STRLEN.
+// scene is a case with its two servers. The zero value has the fault in STRLEN.
 type scene struct {
 	// site is the command that has the fault, and steps are those that come before the case asks for the expiry time.
 	site, steps string
@@ -43,12 +44,10 @@ type scene struct {
 	// reply, if not nil, puts the number at the site in a text.
 	reply func(int64) string
 	// varies makes the number at the site random on both builds.
-	varies bool
-	// authority leaves out --new, and recorded also the live reference.
-	authority, recorded bool
-	baseline            string
-	mode                string
-	adjust              func(*gate.Suite, *gate.Run, *scenario.Case)
+	varies   bool
+	baseline string
+	mode     string
+	adjust   func(*gate.Suite, *gate.Run, *scenario.Case)
 }
 
 const (
@@ -116,22 +115,21 @@ func crashesRedis() string {
 }
 
 var scenes = map[string]scene{
-	"plain":          {},
-	"plain-recorded": {recorded: true},
-	"mask":           {site: "MEMORY USAGE k", steps: "a MEMORY USAGE k\n----\n:<bytes>\n\n"},
-	"wording":        {site: "STRLEN k x", steps: invalidCall, reference: oldWords, target: newWords, baseline: current + "ok | wording | ours"},
-	"after-wording":  {steps: invalidCall + strlen, reference: oldWords, target: newWords, baseline: current + "ok | wording | ours"},
-	"added":          {site: "GAINED k", steps: gained, reference: unknown, adjust: allowGained},
-	"after-added":    {steps: gained + strlen, reference: unknown, adjust: allowGained},
-	"late":           {steps: "wait a within=1s\nSTRLEN k\n----\n:5\n\n", once: true, recorded: true},
-	"settled":        {site: ofSnapshot, once: true, oneReply: true},
-	"fast-clock":     {once: true, recorded: true, adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) { s.Pace = 10 }},
-	"retried":        {steps: earlier + strlen, reference: crashes, referenceOnce: true},
-	"varies":         {varies: true},
-	"unstable-case":  {varies: true, authority: true, adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Header.Recorded = "" }},
+	"plain":         {},
+	"mask":          {site: "MEMORY USAGE k", steps: "a MEMORY USAGE k\n----\n:<bytes>\n\n"},
+	"wording":       {site: "STRLEN k x", steps: invalidCall, reference: oldWords, target: newWords, baseline: current + "ok | wording | ours"},
+	"after-wording": {steps: invalidCall + strlen, reference: oldWords, target: newWords, baseline: current + "ok | wording | ours"},
+	"added":         {site: "GAINED k", steps: gained, reference: unknown, adjust: allowGained},
+	"after-added":   {steps: gained + strlen, reference: unknown, adjust: allowGained},
+	"late":          {steps: "wait a within=1s\nSTRLEN k\n----\n:5\n\n", once: true},
+	"settled":       {site: ofSnapshot, once: true, oneReply: true},
+	"fast-clock":    {once: true, adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) { s.Pace = 10 }},
+	"retried":       {steps: earlier + strlen, reference: crashes, referenceOnce: true},
+	"varies":        {varies: true},
+	"unstable-case": {varies: true, adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Header.Recorded = "" }},
 
 	"after-old-crash":  {steps: earlier + strlen, reference: crashes, target: crashes},
-	"inherited-unsafe": {steps: earlier + strlen, reference: crashes, target: crashes, authority: true, header: "compare: none\n"},
+	"inherited-unsafe": {steps: earlier + strlen, reference: crashes, target: crashes, header: "compare: none\n"},
 	"fixed":            {reference: map[string]string{"STRLEN k": ratetest.Crash + "old"}},
 	"after-fixed":      {steps: earlier + strlen, reference: crashes},
 	"rare":             {once: true},
@@ -145,28 +143,28 @@ var scenes = map[string]scene{
 	"both-lack": {header: "needs: data\n", adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) {
 		s.Probed.Lacks, s.Probed.Reference.Lacks = feature.Data, feature.Data
 	}},
-	"reference-bug": {name: crashesRedis(), recorded: true},
-	"unrecorded":    {recorded: true, adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Unrecorded = "none" }},
-	"inconsistent":  {recorded: true, adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Unrecorded, c.Inconsistent = "none", true }},
-	"override":      {recorded: true, adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Overrides = map[int]string{2: "varies"} }},
+	"reference-bug": {name: crashesRedis()},
+	"unrecorded":    {adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Unrecorded = "none" }},
+	"inconsistent":  {adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Unrecorded, c.Inconsistent = "none", true }},
+	"override":      {adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Overrides = map[int]string{2: "varies"} }},
 	"unavailable":   {steps: "pause a\n----\nok\n\nresume a\n----\nok\n\n" + strlen},
 	"skipped":       {baseline: current + "skip | faulty | later"},
 	"too-slow": {
-		header: "deadline: 2m\n", steps: "hold a within=40s\nSTRLEN k\n----\n:5\n\n", authority: true,
+		header: "deadline: 2m\n", steps: "hold a within=40s\nSTRLEN k\n----\n:5\n\n",
 		adjust: func(_ *gate.Suite, r *gate.Run, _ *scenario.Case) { r.SkipSlow = true },
 	},
 	"new-case":          {header: "since: 8\n", baseline: "format 7\n"},
 	"old-baseline":      {site: ofSnapshot, baseline: "ok | wording | ours"},
-	"no-live-reference": {site: ofSnapshot, recorded: true},
-	"other-set-up":      {site: ofSnapshot, authority: true, adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) { s.Probed.Lacks = feature.Bus }},
+	"no-live-reference": {site: ofSnapshot},
+	"other-set-up":      {site: ofSnapshot, adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) { s.Probed.Lacks = feature.Bus }},
 	"running-timer": {
-		steps: "a EXPIRE k 5\n----\n+OK\n\nwait a within=1s\nSTRLEN k x\n----\n-ERR old words\n\n" + strlen, recorded: true,
+		steps:  "a EXPIRE k 5\n----\n+OK\n\nwait a within=1s\nSTRLEN k x\n----\n-ERR old words\n\n" + strlen,
 		target: newWords, baseline: current + "ok | wording | ours",
 	},
 	"end-entry": {steps: invalidCall + strlen, reference: oldWords, target: newWords, baseline: current + "end | wording | ours"},
 
-	"defended":       {site: view, steps: viewStep, reference: viewed, target: defended, mode: runner.Hardened, authority: true},
-	"after-defended": {steps: viewStep + strlen, reference: viewed, target: defended, mode: runner.Hardened, authority: true},
+	"defended":       {site: view, steps: viewStep, reference: viewed, target: defended, mode: runner.Hardened},
+	"after-defended": {steps: viewStep + strlen, reference: viewed, target: defended, mode: runner.Hardened},
 	"fixed-answer": {
 		builtIn: "repl/element_commands", site: wrapsIndex,
 		reference: map[string]string{wrapsIndex: "+OK"}, target: map[string]string{wrapsIndex: "-ERR index out of range"},
@@ -178,7 +176,7 @@ var scenes = map[string]scene{
 	},
 	"denied-ping":     {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, reference: refusesPing, target: refusesPing},
 	"target-denies":   {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, target: refusesPing},
-	"denies-recorded": {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, target: refusesPing, recorded: true},
+	"denies-recorded": {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, target: refusesPing},
 	"timed-counter": {
 		site: "CLUSTER INFO", from: publish, reply: publishCounter, steps: accepted("CONFIG SET cluster-link-sendbuf-limit 1048576") + accepted(publish),
 	},
@@ -244,7 +242,7 @@ func (s scene) build(further map[string]string, furtherOnce bool, fault Fault, s
 }
 
 // runCase adds a case without a fault, because a run that skips every case does not pass.
-func runCase(t *testing.T, s scene, fault Fault) (r Result) {
+func runCase(t *testing.T, s scene, kind refkind.Kind, fault Fault) (r Result) {
 	t.Helper()
 	const node, expiry = "recorded: redis 8.6.3\n\nnode a\n----\nok\n\n", "a EXPIRETIME k\n----\n:1800000000\n"
 	s.site = cmp.Or(s.site, "STRLEN k")
@@ -253,7 +251,7 @@ func runCase(t *testing.T, s scene, fault Fault) (r Result) {
 		c = casetest.Parse(t, s.builtIn+".case", string(setuptest.Read(t, filepath.Join("../../../cases", s.builtIn+".case"))))
 	}
 	healthy := casetest.Parse(t, "healthy.case", casetest.RedirectHeader+node+"a PING\n----\n+PONG\n")
-	options := gate.Options{New: !s.authority && !s.recorded, AllowAdditions: true, Retries: gate.DefaultRetries, Mode: s.mode}
+	options := gate.Options{New: kind == refkind.OtherBuild, AllowAdditions: true, Retries: gate.DefaultRetries, Mode: s.mode}
 	if s.baseline != "" {
 		options.Baselines = []string{filepath.Join(t.TempDir(), "baseline.txt")}
 		setuptest.Write(t, options.Baselines[0], s.baseline+"\n")
@@ -266,7 +264,7 @@ func runCase(t *testing.T, s scene, fault Fault) (r Result) {
 	ratetest.OnScriptedServers(t, reference, target, func(ctx context.Context, _ *testing.T, sides ratetest.Sides) {
 		suite, run := g.On(sides.Target), gate.Run{Seed: 1, Parallel: 1}
 		suite.Pace, suite.Probed = 1, &runner.Probed{Accept: g.Baseline.AcceptCause}
-		if !s.recorded {
+		if kind.IsLive() {
 			suite.Oracle, suite.Reference = sides.Reference, sides.Reference.Identity()
 		}
 		if suite.Pair = options.New; suite.Pair {

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // Fault is what a target does wrong in one command. The zero value is none.
@@ -73,6 +74,8 @@ type Row struct {
 	// Scene names the set-up in the engine's test, and Where describes it for the manual.
 	Scene, Where string
 	Excuse       outcome.Outcome
+	// References has the kinds of reference with which the scene runs. It is empty if the row has no scene.
+	References []refkind.Kind
 	// Passes has the cells that are planted, and whether their runs exit with 0. The zero Fault is the run without a fault.
 	Passes map[Fault]bool
 	// Idle is set if the excuse comes close, but need not apply in any run.
@@ -91,12 +94,12 @@ func Rows() (rows []Row) {
 		}
 		head, where, _ := strings.Cut(line, "|")
 		words := strings.Fields(head)
-		if len(words) != 4 || len(words[3]) != len(columns) || strings.Trim(words[3], "=px-") != "" {
+		if len(words) != 5 || len(words[4]) != len(columns) || strings.Trim(words[4], "=px-") != "" {
 			panic(fmt.Sprintf("excuses.txt: bad line %q", line))
 		}
-		cells := words[3]
+		cells := words[4]
 		idle := cells[0] == '=' || cells[0] == '-' && !strings.Contains(cells, "p")
-		row := Row{Engine(words[0]), words[2], strings.TrimSpace(where), outcome.Outcome(words[1]), map[Fault]bool{}, idle}
+		row := Row{Engine(words[0]), words[2], strings.TrimSpace(where), outcome.Outcome(words[1]), parseReferences(words[3]), map[Fault]bool{}, idle}
 		for i, cell := range cells {
 			if cell != '-' {
 				row.Passes[columns[i]] = cell != 'x'
@@ -105,6 +108,22 @@ func Rows() (rows []Row) {
 		rows = append(rows, row)
 	}
 	return rows
+}
+
+var referenceWords = map[string]refkind.Kind{"new": refkind.OtherBuild, "trusted": refkind.Trusted, "recorded": refkind.Recorded, "none": refkind.None}
+
+func parseReferences(list string) (kinds []refkind.Kind) {
+	if list == "-" {
+		return nil
+	}
+	for word := range strings.SplitSeq(list, ",") {
+		kind, ok := referenceWords[word]
+		if !ok {
+			panic(fmt.Sprintf("excuses.txt: %q is no kind of reference", word))
+		}
+		kinds = append(kinds, kind)
+	}
+	return kinds
 }
 
 // Missed lists the faults with which a run passes.
@@ -119,23 +138,26 @@ type Result struct {
 	Report   string
 }
 
-// Cross runs every cell of an engine's rows. A row must have a scene and a scene a row, and unless a row is idle, one of its runs must count its excuse.
-func Cross[Scene any](t *testing.T, engine Engine, scenes map[string]Scene, run func(*testing.T, Scene, Fault) Result) {
+// Cross runs every cell of an engine's rows, with each of the row's kinds of reference. A row must have a scene and a scene a row.
+// Unless a row is idle, one of its runs must count its excuse.
+func Cross[Scene any](t *testing.T, engine Engine, scenes map[string]Scene, run func(*testing.T, Scene, refkind.Kind, Fault) Result) {
 	t.Helper()
 	unused := maps.Clone(scenes)
 	for _, row := range Rows() {
 		if row.Engine != engine {
 			continue
 		}
-		scene, ok := unused[row.Scene]
+		scene, ok := scenes[row.Scene]
 		if !ok {
-			t.Fatalf("the scene %q is missing, or has two rows", row.Scene)
+			t.Fatalf("the scene %q is missing", row.Scene)
 		}
 		delete(unused, row.Scene)
-		t.Run(row.Scene, func(t *testing.T) {
-			t.Parallel()
-			row.check(t, func(t *testing.T, f Fault) Result { return run(t, scene, f) })
-		})
+		for _, kind := range row.References {
+			t.Run(row.Scene+"/"+kind.String(), func(t *testing.T) {
+				t.Parallel()
+				row.check(t, func(t *testing.T, f Fault) Result { return run(t, scene, kind, f) })
+			})
+		}
 	}
 	if len(unused) > 0 {
 		t.Errorf("scenes without a row in excuses.txt: %v", slices.Sorted(maps.Keys(unused)))

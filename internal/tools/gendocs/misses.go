@@ -12,7 +12,7 @@ import (
 func misses(b *bytes.Buffer) error {
 	fmt.Fprintf(b, "# What slotdiff misses\n\nEvery [outcome](outcomes.md) that lets a run pass may hide a fault. A test gives the target each of these "+
 		"faults where such an outcome applies: %s. This page lists those with which the run still exits with 0. "+
-		"Unless a line says otherwise, the run has `--new`.\n", faultNames(excusetest.Faults()))
+		"The reference is another build (`--new`), a trusted server, a recording, or none.\n", faultNames(excusetest.Faults()))
 	for _, part := range []struct {
 		title, intro string
 		engines      []excusetest.Engine
@@ -34,10 +34,10 @@ func misses(b *bytes.Buffer) error {
 			[]excusetest.Engine{excusetest.Bus},
 		},
 	} {
-		fmt.Fprintf(b, "\n## %s\n\n%s\n\n| a fault in | passes if it is | outcome |\n|---|---|---|\n", part.title, part.intro)
+		fmt.Fprintf(b, "\n## %s\n\n%s\n\n| a fault in | reference | passes if it is | outcome |\n|---|---|---|---|\n", part.title, part.intro)
 		for _, row := range excusetest.Rows() {
 			if len(row.Missed()) > 0 && slices.Contains(part.engines, row.Engine) {
-				fmt.Fprintf(b, "| %s | %s | `%s` |\n", row.Where, missedText(row), row.Excuse)
+				fmt.Fprintf(b, "| %s | %s | %s | `%s` |\n", row.Where, referencesText(row), missedText(row), row.Excuse)
 			}
 		}
 	}
@@ -48,6 +48,14 @@ func misses(b *bytes.Buffer) error {
 		}
 	}
 	return nil
+}
+
+func referencesText(row excusetest.Row) string {
+	var names []string
+	for _, kind := range row.References {
+		names = append(names, kind.String())
+	}
+	return strings.Join(names, ", ")
 }
 
 // missedText names the faults that pass, or those that are found if they are fewer. A fault that is not planted does not count as found.

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
 )
 
@@ -37,6 +38,8 @@ type scene struct {
 	accepted patches
 	bugs     bool
 	adjust   func(*Engine)
+	// kind is set from the row.
+	kind refkind.Kind
 }
 
 const (
@@ -130,11 +133,10 @@ var scenes = map[string]scene{
 	"after-lost-reply":  {before: []string{echo}, reference: lostEcho, target: lostEcho},
 	"waived": {
 		before: []string{echo}, reference: patches{"ECHO": always(diverges + "+x")}, target: patches{"ECHO": always(diverges + "+x")},
-		adjust: func(e *Engine) { e.env.OnlyNew = false },
 	},
 	"sighted":     {onceIn: 1000, adjust: func(e *Engine) { e.opts.Trace = e.opts.Trace.InRealTime() }},
-	"waiting":     {onceIn: 1000, bugs: true, adjust: func(e *Engine) { e.reference, e.opts.Reference, e.env.OnlyNew = nil, nil, false }},
-	"unclear":     {onceIn: 1000, bugs: true, adjust: func(e *Engine) { e.env.OnlyNew = false }},
+	"waiting":     {onceIn: 1000, bugs: true},
+	"unclear":     {onceIn: 1000, bugs: true},
 	"new-command": {adjust: func(e *Engine) { e.gains.features = []string{"STRLEN"} }},
 }
 
@@ -178,8 +180,9 @@ func (s scene) build(further patches, fault excusetest.Fault, due func(call) boo
 	return &store{patches: all}
 }
 
-func runScene(t *testing.T, s scene, fault excusetest.Fault) excusetest.Result {
+func runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
 	t.Helper()
+	s.kind = kind
 	s.site = cmp.Or(s.site, "STRLEN")
 	if s.number == nil {
 		s.number = func(call) int64 { return 5 }
@@ -222,6 +225,10 @@ func (s scene) campaign(t *testing.T, dir string, further patches, fault excuset
 			t.Fatal(err)
 		}
 	}
+	e.env.OnlyNew = s.kind == refkind.OtherBuild
+	if s.kind == refkind.None {
+		e.reference, e.opts.Reference = nil, nil
+	}
 	if s.adjust != nil {
 		s.adjust(e)
 	}
@@ -240,7 +247,7 @@ func (s scene) campaign(t *testing.T, dir string, further patches, fault excuset
 func TestNewCommandIsOneEntry(t *testing.T) {
 	t.Parallel()
 	old, next := patches{"COMMAND INFO": always("$-1"), "ACL SETUSER": always("-ERR unknown")}, patches{"COMMAND INFO": always("*0"), "ACL SETUSER": always("+OK")}
-	s := scene{site: "STRLEN", number: func(call) int64 { return 5 }, reply: ofChangingType, reference: old}
+	s := scene{site: "STRLEN", number: func(call) int64 { return 5 }, reply: ofChangingType, reference: old, kind: refkind.OtherBuild}
 	s.before = []string{"COMMAND INFO gained", "ACL SETUSER u +gained", "ACL SETUSER u -gained"}
 	s.adjust = func(e *Engine) { e.gains.Commands = []string{"GAINED"} }
 	dir := t.TempDir()
