@@ -46,7 +46,7 @@ func main() {
 		signals = append(signals, syscall.SIGHUP)
 	}
 	if worker := ownbug.Supervise(signals...); worker != nil && worker.Crashed {
-		end(errors.New(ownbug.Notice))
+		end(afterCrash(worker))
 	} else if worker != nil {
 		os.Exit(worker.Code)
 	}

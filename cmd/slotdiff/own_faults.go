@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/app/salvage"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -24,6 +25,17 @@ func ownBug() error {
 		return nil
 	}
 	return fmt.Errorf("%w\n%s", p, ownbug.Notice)
+}
+
+// afterCrash finishes the run of a worker that the runtime has ended, and returns the error for that.
+func afterCrash(worker *ownbug.Ending) error {
+	switch dir, err := salvage.Publish(worker.Kept); {
+	case err != nil:
+		return fmt.Errorf("%s, but their summary could not be written: %w", ownbug.Notice, err)
+	case dir != "":
+		return fmt.Errorf("%s in %s; --rest-of runs the others", ownbug.Notice, dir)
+	}
+	return errors.New(ownbug.Notice)
 }
 
 // reportFaults prints the faults of shared code that no run directory has, because the command writes none or has not got that far, and saves

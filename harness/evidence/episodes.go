@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
@@ -10,11 +9,6 @@ import (
 // episodes returns those of each fuzzer of a gate, in a fixed order. Any may be nil.
 func (s *Summary) episodes() []*overview.Episodes {
 	return []*overview.Episodes{s.Episodes, s.BusEpisodes}
-}
-
-// isOfFuzzer reports whether a result is that of such a fuzzer.
-func isOfFuzzer(name string) bool {
-	return strings.HasPrefix(name, overview.SwarmResults) || strings.HasPrefix(name, overview.BusResults)
 }
 
 // beginsElsewhere reports whether two runs have begun with different episodes of a fuzzer.
@@ -50,4 +44,11 @@ func (sh *shard) isContinuedBy(newer []*shard) bool {
 func (sh *shard) leftOut(newer []*shard) []string {
 	continued, _ := sh.shortfalls(newer)
 	return slices.DeleteFunc(slices.Clone(sh.LeftOut), func(sentence string) bool { return slices.Contains(continued, sentence) })
+}
+
+// lacksItsEnd reports whether a stopped shard has left episodes that no newer run has taken on, or does not say what it has left. The run
+// that takes on its cases also answers for its episodes.
+func (sh *shard) lacksItsEnd(newer []*shard) bool {
+	continued, open := sh.shortfalls(newer)
+	return len(sh.NotRun) == 0 && (open != nil || len(continued)+len(sh.Open) == 0)
 }

@@ -192,7 +192,8 @@ func chooseResults(shards []*shard) {
 	for n, sh := range shards {
 		repeated := slices.ContainsFunc(shards[:n], func(newer *shard) bool { return newer.repeats(sh.Summary) })
 		for i := range sh.Cases {
-			if key := keyOf(&sh.Cases[i]); !repeated && !chosen[key] && !unfinished[key.name] {
+			key := keyOf(&sh.Cases[i])
+			if !repeated && !chosen[key] && !unfinished[key.name] && !sh.isTriedAgain(key.name, shards[:n]) {
 				sh.taken[key], sh.counted = true, append(sh.counted, sh.Cases[i])
 			}
 		}
@@ -295,8 +296,10 @@ func (r *Run) takeLog(sh *shard) error {
 // sumUp fills in the run-level fields of a merged summary.
 func sumUp(s *Summary, shards []*shard) {
 	finished := map[string]bool{}
-	for i := range s.Cases {
-		finished[s.Cases[i].Case] = true
+	for _, sh := range shards {
+		for _, c := range sh.counted {
+			finished[c.Case] = finished[c.Case] || !slices.Contains(sh.NotRun, c.Case) // it may lack one of its modes
+		}
 	}
 	s.DurationMS, s.Live, s.Pipeline = 0, true, shards[0].Pipeline
 	s.BaselineFormat, s.Builds = shards[0].BaselineFormat, shards[0].Builds
@@ -323,12 +326,12 @@ func sumUp(s *Summary, shards []*shard) {
 			})...)
 		}
 		left := slices.DeleteFunc(slices.Clone(sh.NotRun), func(name string) bool { return finished[name] })
-		if rest := caseSet(sh.NotRun); slices.ContainsFunc(shards, func(o *shard) bool { return o.CaseSet == rest && len(o.Cases) > 0 && o != sh }) {
-			left = nil // a later run has taken them on, and may have withheld their names
+		open := sh.stillOpen(shards[:n])
+		if rest := sh.caseSetOfRest(); slices.ContainsFunc(shards, func(o *shard) bool { return o.CaseSet == rest && len(o.Cases) > 0 && o != sh }) {
+			left, open = nil, nil // a later run has taken them on, and may have withheld their names
 		}
-		lacksItsEnd := len(sh.NotRun) == 0 && !sh.isContinuedBy(shards[:n])
-		if sh.Interrupted && (lacksItsEnd || len(left) > 0) {
-			s.Interrupted, s.NotRun = true, append(s.NotRun, left...)
+		if sh.Interrupted && (sh.lacksItsEnd(shards[:n]) || len(left)+len(open) > 0) {
+			s.Interrupted, s.NotRun, s.Open = true, append(s.NotRun, left...), append(s.Open, open...)
 			stopped, stoppedSteps = append(stopped, sh.Stopped), stoppedSteps+sh.NotRunSteps
 		}
 		if !sh.Interrupted && sh.ExitCode != sh.outcomes().RunExitCode(sh.Policy) { // it failed for a reason other than its outcomes

@@ -32,7 +32,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -122,6 +124,7 @@ func Create(opts Options) (*Run, error) {
 	if r.log, err = r.create("log.jsonl"); err != nil {
 		return nil, r.explain("log.jsonl", err)
 	}
+	ownbug.Keep(map[string]any{"head": &r.summary}) // package salvage reads this record, and those of add
 	return r, nil
 }
 
@@ -197,12 +200,14 @@ func (r *Run) add(res *verdict.Result, entry CaseEntry, write func(*verdict.Resu
 		logged.Verdict, logged.NotRun = entry.Verdict, false
 		logged.Causes = slices.DeleteFunc(slices.Clone(res.Causes), func(v verdict.Cause) bool { return !entry.accepts(v.Key) })
 	}
+	firstCause := len(r.causes)
 	entry.Causes = r.causes.add(&logged, entry.ReplayCmd)
 	if !r.omits || !entry.private() {
 		entry.Artifacts = write(res, &entry)
 		r.writeLine(NewLine(&logged, r.summary.Witness, entry.ReplayCmd, entry.Artifacts))
 	}
 	r.summary.Cases = append(r.summary.Cases, entry)
+	ownbug.Keep(map[string]any{"result": &entry, "causes": r.causes[firstCause:]})
 	r.inputs[res.Case] = digest(res.CaseText)
 	if before == nil {
 		return entry, r.failed
@@ -335,7 +340,7 @@ func (r *Run) Finish(extra func(*Summary)) (dir string, s *Summary, err error) {
 	}
 	if r.omits {
 		// The fuzzers' results are no selected cases, and the rest of a stopped run has them besides those that were left.
-		selected := slices.DeleteFunc(sortedKeys(r.inputs), isOfFuzzer)
+		selected := slices.DeleteFunc(sortedKeys(r.inputs), overview.IsOfFuzzer)
 		s.CaseSet = caseSet(slices.Concat(selected, s.NotRun))
 		r.publish()
 	}

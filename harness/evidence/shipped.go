@@ -157,7 +157,7 @@ func (s *Summary) WithoutShipped() *Summary {
 			private[name] = true
 		}
 	}
-	if len(private) == 0 && s.Bugs.Others == nil && s.Campaign == nil {
+	if len(private) == 0 && s.Open == nil && s.Bugs.Others == nil && s.Campaign == nil {
 		return s
 	}
 	ofOthers := func(byCase map[string]string) map[string]string {
@@ -172,7 +172,7 @@ func (s *Summary) WithoutShipped() *Summary {
 		Oracle: s.Oracle, Target: s.Target, Builds: s.Builds, Counts: s.Counts, ExitCode: s.ExitCode, Outcomes: s.Outcomes, Policy: s.Policy,
 		NotRunSteps: s.NotRunSteps, BaselineFormat: s.BaselineFormat, Profiles: scores(cases), IdleMasks: s.IdleMasks, Closest: s.Closest,
 		OtherServers: s.OtherServers, Untested: s.Untested, Offer: s.Offer, LeftOut: s.LeftOut, Pairs: s.Pairs,
-		Episodes: s.Episodes, BusEpisodes: s.BusEpisodes,
+		Episodes: s.Episodes, BusEpisodes: s.BusEpisodes, Open: s.publicOpen(private),
 		Cases: cases, Hurried: ofOthers(s.Hurried), Changed: ofOthers(s.Changed), Unsteady: ofOthers(s.Unsteady),
 		Bugs: bugpage.List{Headline: s.Bugs.Headline}, Campaign: s.Campaign.Public(),
 	}

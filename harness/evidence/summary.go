@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -33,12 +34,14 @@ type Summary struct {
 	Meaning    string `json:"meaning"`
 	StartedUTC string `json:"started_utc"`
 	DurationMS int64  `json:"duration_ms"`
-	// Interrupted is true if not every selected case was run.
+	// Interrupted is true if not every selected case or episode was run, or an entry is open.
 	Interrupted bool `json:"interrupted"`
 	// Stopped says what ended such a run: "--max-time 10m0s", "--fail-fast"; empty for a signal.
 	Stopped string `json:"stopped,omitempty"`
 	// NotRun names the selected cases that have no result.
 	NotRun []string `json:"not_run,omitempty"`
+	// Open has what the run has seen and not ruled on: trials that were cut short, suspect counters and failures of the target.
+	Open []register.Entry `json:"open,omitempty"`
 	// Unselected counts the built-in cases that have no result, neither here nor in Progress. A stored summary may lack it.
 	Unselected int `json:"unselected_cases,omitempty"`
 	// Shard is the run's share of the selected cases, such as "2/4". It is empty for an unsharded run.

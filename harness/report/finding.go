@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // accepted lists the accepted causes, each with its reason.
@@ -65,13 +66,40 @@ func unfinished(s *evidence.Summary) string {
 		return ""
 	}
 	why := cmp.Or(s.Stopped, "interrupted")
-	if len(s.NotRun) == 0 {
+	switch {
+	case len(s.NotRun) == 0 && len(s.Open) == 0:
 		return why + ": not every case was run"
+	case len(s.NotRun) == 0:
+		return why + ": " + openText(s.Open)
 	}
 	const shown = 10
 	text := fmt.Sprintf("%s: %s not run: %s", why, plural(len(s.NotRun), "case"), strings.Join(s.NotRun[:min(shown, len(s.NotRun))], ", "))
 	if more := len(s.NotRun) - shown; more > 0 {
 		text += fmt.Sprintf(" and %d more, see not_run in summary.json", more)
+	}
+	if len(s.Open) > 0 {
+		text += "; " + openText(s.Open)
+	}
+	return text
+}
+
+// openText names the first few open entries.
+func openText(open []register.Entry) string {
+	const shown = 3
+	var names []string
+	for _, e := range open[:min(shown, len(open))] {
+		switch e.Kind {
+		case register.KindCounter:
+			names = append(names, "a counter that differs in "+e.Input)
+		case register.KindFailure:
+			names = append(names, fmt.Sprintf("the target's failure in %s (%s)", cmp.Or(e.Input, "no known input"), e.Detail))
+		default:
+			names = append(names, e.Input)
+		}
+	}
+	text := "no ruling yet on " + strings.Join(names, ", ")
+	if more := len(open) - shown; more > 0 {
+		text += fmt.Sprintf(" and %d more, see open in summary.json", more)
 	}
 	return text
 }

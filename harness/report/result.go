@@ -243,7 +243,7 @@ func howToFinish(s *evidence.Summary, dir string) string {
 		return "run the missing shards, and merge again"
 	case s.Campaign != nil && s.Campaign.Incomplete != "" && s.Campaign.Resume != "":
 		return "to continue, repeat the command with --resume " + s.Campaign.Resume
-	case len(s.NotRun) > 0 && s.Command == "run" && dir != "":
+	case len(s.NotRun)+len(s.Open) > 0 && s.Command == "run" && dir != "":
 		return "to run only the rest, repeat the command with --rest-of " + dir
 	case s.Campaign != nil || s.Interrupted:
 	case s.ExitCode == outcome.ExitNothing && comparedNothing(s):

@@ -191,14 +191,11 @@ func (k *counting) isListed(h *heldCase, s counts.Suspect) bool {
 	return k.cfg.Listed != nil && k.cfg.Listed(h.Case, s.In, judge.CountStep(s.Gap))
 }
 
-// conclude tries the suspects once all cases have ended, and reports the remaining results.
+// conclude tries the suspects once all cases have ended, and reports the remaining results. If the suite was stopped, it tries none.
 func (k *counting) conclude(results []*verdict.Result) {
 	defer k.end()
-	defer k.release(func(*verdict.Result) bool { return true }) // no other goroutine is left by then
-	if slices.Contains(results, nil) {                          // the suite was stopped
+	if slices.Contains(results, nil) {
 		k.end()
-		k.work.Wait()
-		return
 	}
 	k.mu.Lock()
 	order, suspects := k.suspects()
@@ -208,17 +205,24 @@ func (k *counting) conclude(results []*verdict.Result) {
 		}
 	}
 	for _, res := range order {
-		k.begin(k.held[res], func() { k.try(res, suspects[res]) })
+		if k.ctx.Err() == nil {
+			k.begin(k.held[res], func() { k.try(res, suspects[res]) })
+		}
 	}
 	k.mu.Unlock()
-	k.work.Wait()
+	k.work.Wait() // no other goroutine is left after this
 	k.report()
 	for _, res := range order {
-		if !k.held[res].tried && res.Verdict != verdict.Fail { // the time has run out, so the case counts as not run
+		switch {
+		case k.held[res].tried:
+		case res.Verdict == verdict.Fail: // the failure stands, and the rest of the run repeats the case
+			judge.PostponeCounters(res, len(suspects[res]))
+		default: // the case counts as not run
 			results[slices.Index(results, res)] = nil
 			delete(k.held, res)
 		}
 	}
+	k.release(func(*verdict.Result) bool { return true })
 }
 
 // try has the suspects of one case ruled on. A crash or a lost write in a rerun gets its own trial, and replaces a result that had passed.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -16,9 +17,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // This file fits the search in with the cases.
@@ -33,7 +36,7 @@ const (
 // Options describe the run that a phase is part of.
 type Options struct {
 	Suite *gate.Suite
-	// Cases has the seed, the limits and the new names.
+	// Cases has the seed, the limits, the new names and the entries of the run.
 	Cases gate.Run
 	Out   report.Printer
 	// Campaign has the options of triage.
@@ -110,17 +113,34 @@ type phase struct {
 
 func begin(ctx context.Context, plan Plan, o Options) *phase {
 	p := &phase{Plan: plan, Options: o, began: time.Now()}
-	finishedEarlier := p.resume > 0 && p.resume == p.end() // the rest of this run must know that too
-	if p.isWanted() && p.Duration == 0 || finishedEarlier {
-		p.episodes = &overview.Episodes{First: p.First(), Next: p.First(), End: p.end()}
-		if p.check != checks.Swarm {
-			p.episodes.Fuzzer = p.name
+	if p.episodes = plan.Planned(o.Suite); p.episodes != nil {
+		for n := p.First(); n < p.end(); n++ {
+			p.Cases.Entries.Open(p.entryOf(n))
 		}
 	}
 	if p.isWanted() && !p.followsCases() {
 		p.start(ctx)
 	}
 	return p
+}
+
+func (p *phase) entryOf(episode uint64) register.Entry {
+	return register.Entry{Kind: register.KindEpisode, Input: p.name, Detail: strconv.FormatUint(episode, 10)}
+}
+
+// closeEpisodes closes the entries of the episodes before next, which have had their trials. Their findings are results of their own.
+func (p *phase) closeEpisodes(next uint64) {
+	for ; p.episodes != nil && p.episodes.Next < next; p.episodes.Next++ {
+		judge.CloseEntry(p.Cases.Entries, p.entryOf(p.episodes.Next), outcome.Equal)
+	}
+}
+
+// forgoEpisodes closes the entries of all episodes with the reason why the run has none.
+func (p *phase) forgoEpisodes(reason outcome.Outcome) {
+	for n := p.First(); p.episodes != nil && n < p.end(); n++ {
+		judge.CloseEntry(p.Cases.Entries, p.entryOf(n), reason)
+	}
+	p.episodes = nil
 }
 
 func (p *phase) isWanted() bool { return p.Runs(p.Suite) }
@@ -138,13 +158,14 @@ func (p *phase) isStopped(cases gate.Outcome) bool {
 	return cases.NotRun != nil || p.Cases.FailFast && failed
 }
 
-// comparesNothing reports whether all cases were skipped. The fuzzers' checks alone must not turn such a run green.
-func comparesNothing(cases gate.Outcome) bool {
-	return len(cases.Results) > 0 && !slices.ContainsFunc(cases.Results, func(r *verdict.Result) bool { return r.Verdict != verdict.Skip })
+// comparesNothing reports whether all cases were skipped. The fuzzers' checks alone must not turn such a run green. The rest of a
+// stopped run has only some of the cases, and owes its episodes whatever becomes of them.
+func (p *phase) comparesNothing(cases gate.Outcome) bool {
+	return !p.isRest && len(cases.Results) > 0 && !slices.ContainsFunc(cases.Results, func(r *verdict.Result) bool { return r.Verdict != verdict.Skip })
 }
 
 func (p *phase) goesOnAfter(cases gate.Outcome) bool {
-	return !p.isStopped(cases) && !comparesNothing(cases)
+	return !p.isStopped(cases) && !p.comparesNothing(cases)
 }
 
 func (p *phase) start(ctx context.Context) {
@@ -173,8 +194,8 @@ func (p *phase) finish(ctx context.Context, cases gate.Outcome) error {
 	if !p.goesOnAfter(cases) { // the cases say why the run has ended
 		p.err = nil
 	}
-	if comparesNothing(cases) {
-		p.episodes = nil
+	if p.comparesNothing(cases) {
+		p.forgoEpisodes(outcome.Skipped)
 		p.result.Parts = slices.DeleteFunc(p.result.Parts, func(part swarm.Part) bool { return part.Verdict != verdict.Fail })
 	}
 	if sentence := p.episodes.Shortfall(); sentence != "" && p.goesOnAfter(cases) {

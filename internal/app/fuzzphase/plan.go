@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
 // leastSearch goes with [fuzzer].slowEpisode.
@@ -40,6 +41,7 @@ func DefaultPlans() Plans {
 
 // Resume leaves out the episodes that an earlier run has finished.
 func (p *Plans) Resume(earlier *evidence.Summary) {
+	p.Swarm.isRest, p.Bus.isRest = true, true
 	if earlier.Episodes != nil {
 		p.Swarm.resume = earlier.Episodes.Next
 	}
@@ -64,7 +66,8 @@ type Plan struct {
 	Asked bool
 	// AllCases is set if the run, with its other shards, has all cases.
 	AllCases bool
-	// resume is the first episode that an earlier run has left.
+	// isRest is set if the run continues an earlier one, and resume is the first episode which that run has left.
+	isRest bool
 	resume uint64
 }
 
@@ -91,6 +94,19 @@ func (p Plan) Searches() bool { return p.Share() > 0 || p.Duration > 0 }
 // Runs also considers the baseline, whose age turns a phase off unless the user has asked for it.
 func (p Plan) Runs(s *gate.Suite) bool {
 	return p.Searches() && (p.Asked || !s.Baseline.Predates().Has(p.check))
+}
+
+// Planned returns the episodes of a run before the first has begun, or nil if the run has no number of them.
+func (p Plan) Planned(s *gate.Suite) *overview.Episodes {
+	finishedEarlier := p.resume > 0 && p.resume == p.end() // the rest of this run must know that too
+	if !finishedEarlier && (!p.Runs(s) || p.Duration > 0) {
+		return nil
+	}
+	episodes := &overview.Episodes{First: p.First(), Next: p.First(), End: p.end()}
+	if p.check != checks.Swarm {
+		episodes.Fuzzer = p.name
+	}
+	return episodes
 }
 
 // searchTime is how long the search may well take, not counting its trials. It limits only a search by Duration.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // This file runs the campaign.
@@ -66,7 +68,7 @@ func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 	defer hide()
 	engine, err := p.open(ctx, limited, p, &opts)
 	if why, unsuited := errors.AsType[campaign.UnsuitedError](err); unsuited {
-		p.episodes = nil
+		p.forgoEpisodes(outcome.Unavailable)
 		p.leaveOut("fuzz " + p.name + " did not run: " + string(why) + ".")
 		return nil
 	} else if err != nil {
@@ -93,9 +95,8 @@ func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 		r.review(sum.Findings)
 	}
 	next := engine.Next()
-	if p.episodes != nil {
-		p.episodes.Next = next
-	}
+	p.closeEpisodes(next)
+	p.openTrials(sum.Findings)
 	if ctx.Err() != nil {
 		sum.Findings = slices.DeleteFunc(sum.Findings, func(g *triage.Group) bool { return g.OutOfTime }) // the rest of the run repeats them
 		err = errors.Join(err, fmt.Errorf("interrupted after %d episodes", next-p.First()))
@@ -103,6 +104,15 @@ func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 		p.Out.Note(fmt.Sprintf("fuzz %s ran %d episodes%s and their trials in %v", p.name, sum.Totals.Episodes, withPackets(sum), took.Round(time.Second)))
 	}
 	return errors.Join(err, p.summarize(sum, began))
+}
+
+// openTrials opens an entry for each finding whose trial was cut short, if the rest of the run is going to repeat its episode.
+func (p *phase) openTrials(findings []*triage.Group) {
+	for _, g := range findings {
+		if g.OutOfTime && p.episodes.Shortfall() != "" {
+			p.Cases.Entries.Open(register.Entry{Kind: register.KindTrial, Input: p.prefix() + filepath.Base(g.Dir)})
+		}
+	}
 }
 
 func withPackets(sum *campaign.Summary) string {

@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // executed is the result of the third phase. Every result in it has been added to the run directory.
@@ -36,6 +37,8 @@ type executed struct {
 	tests   []swarm.Part
 	// accepting has the results of the failed cases with their differences accepted, from which a CI job is offered a baseline.
 	accepting []*verdict.Result
+	// entries has what was planned or seen, and has no outcome.
+	entries register.Entries
 	// crashSteps has the steps that each new crash needs, by its cause.
 	crashSteps map[string]string
 	untested   *evidence.Untested
@@ -55,7 +58,7 @@ func execute(ctx context.Context, r *opened) *executed {
 	settings, hideCounters := r.caseSettings(e.out, log.finished)
 	defer hideCounters()
 	began := time.Now()
-	settings.Added = r.addedNames(ctx)
+	settings.Added, settings.Entries = r.addedNames(ctx), &e.entries
 	fuzzers := r.beginFuzzers(ctx, settings, e.out)
 	e.cases = r.suite.Run(ctx, r.Cases, settings)
 	fuzzers.AwaitSearch(e.cases)
@@ -78,6 +81,7 @@ func execute(ctx context.Context, r *opened) *executed {
 	e.fuzzers, errs[2] = fuzzers.Finish(ctx, e.cases)
 	e.tests, errs[3] = r.Tests.Run(ctx, r.suite)
 	e.untested = r.search.WithProbed(e.untested)
+	e.entries.OpenUnruled(register.Of(r.suite.Oracle, r.suite.Target))
 
 	e.problems, e.unwritten = errors.Join(errs[:]...), log.finish(slices.Concat(e.stray.parts, e.fuzzers.Parts, e.tests))
 	for _, res := range e.accepting {

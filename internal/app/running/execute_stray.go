@@ -28,8 +28,8 @@ type strayFailures struct {
 	skipped []string
 }
 
-// judgeStrayFailures judges none after a run was stopped: such a run cannot pass, and its crashes come from the cases that were cut off.
-// took is the time of the run so far.
+// judgeStrayFailures judges none after a run was stopped: most of its crashes come from the cases that were cut off. They remain as
+// open entries. took is the time of the run so far.
 func (r *opened) judgeStrayFailures(ctx context.Context, cases gate.Outcome, took time.Duration) (stray strayFailures, err error) {
 	for _, res := range cases.Results {
 		for _, c := range res.Causes {

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/linecov"
+	"github.com/slotdiff/slotdiff/internal/app/salvage"
 	"github.com/slotdiff/slotdiff/internal/app/selection"
 	"github.com/slotdiff/slotdiff/internal/app/servers"
 	"github.com/slotdiff/slotdiff/internal/app/untested"
@@ -77,7 +78,22 @@ func open(ctx context.Context, o Options, s Selection) (_ context.Context, _ *op
 	if r.dir, err = evidence.Create(r.evidenceOptions(ctx)); err != nil {
 		return nil, nil, err
 	}
+	salvage.Announce(r.plan())
 	return ctx, r, nil
+}
+
+// plan returns what the supervisor needs in order to finish the run directory after a crash.
+func (r *opened) plan() salvage.Plan {
+	p := salvage.Plan{
+		Dir: r.dir.Dir(), Args: r.Args, Shard: r.Shard, Selection: r.id, BaselineFormat: r.suite.Baseline.Format(),
+		Episodes: r.episodes.Swarm.Planned(r.suite), BusEpisodes: r.episodes.Bus.Planned(r.suite),
+	}
+	for _, mode := range r.suite.Modes() {
+		for _, c := range r.Cases {
+			p.Cases = append(p.Cases, salvage.Case{Name: c.Name(), Mode: mode, Steps: len(c.StepList())})
+		}
+	}
+	return p
 }
 
 // close ends the servers. It also works on a run that is only partly open.

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
 	"github.com/slotdiff/slotdiff/internal/app/untested"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // ruling is the result of the fourth phase.
@@ -74,11 +74,12 @@ func (r *opened) saveBaselines(e *executed, sum *evidence.Summary) (notes []stri
 	return notes, err
 }
 
-// noteUnfinished adds what the stray failures and the fuzzers have left out. What did not run does not pass.
+// noteUnfinished adds what the stray failures and the fuzzers have left out, and the open entries. What has no outcome does not pass.
 func noteUnfinished(e *executed, sum *evidence.Summary) {
 	sum.LeftOut = slices.Concat(sum.LeftOut, e.stray.skipped, e.fuzzers.LeftOut)
-	if fuzzphase.HasLeftEpisodes(sum) || e.fuzzers.StoppedBy != "" {
-		sum.Interrupted, sum.Stopped = true, cmp.Or(sum.Stopped, e.fuzzers.StoppedBy)
+	sum.Open = e.entries.StillOpen(register.KindTrial, register.KindCounter, register.KindFailure) // cases and episodes have their own fields
+	if e.entries.StillOpen() != nil || e.fuzzers.StoppedBy != "" {
+		sum.Interrupted, sum.Stopped = true, cmp.Or(sum.Stopped, e.cases.StoppedBy, e.fuzzers.StoppedBy)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/regression"
 	"github.com/slotdiff/slotdiff/internal/app/selection"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
 // Request says what to run.
@@ -137,22 +138,35 @@ func (s *Selection) keepRestOf(dir string) error {
 		return fmt.Errorf("--rest-of: %w", err)
 	}
 	s.episodes.Resume(sum)
-	switch onlyEpisodes := len(sum.NotRun) == 0 && fuzzphase.HasLeftEpisodes(sum); {
+	left := casesLeftBy(sum)
+	switch onlyEpisodes := len(left) == 0 && fuzzphase.HasLeftEpisodes(sum); {
 	case onlyEpisodes && (s.episodes.Swarm.Searches() || s.episodes.Bus.Searches()):
 		s.Cases, s.filter.Sheets = nil, false
 		return nil
 	case onlyEpisodes:
 		return fmt.Errorf("--rest-of %s: that run has left only episodes of the fuzzers; repeat its arguments", dir)
-	case len(sum.NotRun) == 0:
+	case len(left) == 0:
 		return fmt.Errorf("--rest-of %s: that run got to all its cases", dir)
 	}
-	s.filter.Rest = sum.NotRun
-	s.Cases = slices.DeleteFunc(s.Cases, func(c *scenario.Case) bool { return !slices.Contains(sum.NotRun, c.Name()) })
-	if hasSheets := s.filter.Sheets && slices.ContainsFunc(sum.NotRun, selection.IsLive); len(s.Cases) == 0 && !hasSheets {
+	s.filter.Rest = left
+	s.Cases = slices.DeleteFunc(s.Cases, func(c *scenario.Case) bool { return !slices.Contains(left, c.Name()) })
+	if hasSheets := s.filter.Sheets && slices.ContainsFunc(left, selection.IsLive); len(s.Cases) == 0 && !hasSheets {
 		return fmt.Errorf("--rest-of %s: none of the cases that it left, such as %s, is selected; repeat that run's arguments",
-			dir, sum.NotRun[0])
+			dir, left[0])
 	}
 	return nil
+}
+
+// casesLeftBy returns the names of the cases that have no result in a run, and of those that have an open entry.
+func casesLeftBy(sum *evidence.Summary) []string {
+	left := slices.Clone(sum.NotRun)
+	for _, e := range sum.Open {
+		hasResult := slices.ContainsFunc(sum.Cases, func(c evidence.CaseEntry) bool { return c.Case == e.Input })
+		if hasResult && !overview.IsOfFuzzer(e.Input) {
+			left = append(left, e.Input)
+		}
+	}
+	return left
 }
 
 // withInvalid adds the files that were left out to the error of a run, which may be nil.

@@ -1,7 +1,8 @@
 // Package ownbug ends a command that has hit a bug of slotdiff itself. Go would exit with 2, which to a CI job means "inconclusive".
 //
 // The goroutines that run cases and episodes defer [Recover], which stops the command as an interruption does, so that it writes its results.
-// [Supervise] covers all other goroutines, and the errors of the runtime that nothing can recover.
+// [Supervise] covers all other goroutines, and the errors of the runtime that nothing can recover. The supervisor then writes the results
+// from the records of [Keep].
 package ownbug
 
 import (

@@ -2,16 +2,20 @@ package ownbug
 
 import (
 	"bytes"
+	"encoding/json"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"os/signal"
 	"runtime/debug"
 	"strconv"
+	"sync/atomic"
 	"syscall"
 )
 
-// variable gives the worker the descriptor of a socket to its supervisor. The runtime copies its crash report to that socket.
+// variable gives the worker the descriptor of a socket to its supervisor. The socket carries the records of [Keep], and the runtime
+// copies its crash report to it.
 const variable = "SLOTDIFF_SUPERVISOR"
 
 // Ending says how the worker has ended.
@@ -19,6 +23,37 @@ type Ending struct {
 	Code int
 	// Crashed is set if the Go runtime has ended it, and has printed why.
 	Crashed bool
+	// Kept has the records that it has given to [Keep], in order.
+	Kept [][]byte
+}
+
+// recordMark begins the line of a record on the socket. No line of a crash report begins with it.
+const recordMark = "\x1e"
+
+// supervisor is the worker's end of the socket. It is nil in any other process.
+var supervisor atomic.Pointer[os.File]
+
+// Keep hands a record to the supervisor as JSON, so that it outlives a crash of this process. Without a supervisor, it does nothing.
+func Keep(record any) {
+	link := supervisor.Load()
+	if link == nil {
+		return
+	}
+	if text, err := json.Marshal(record); err == nil {
+		_, _ = link.Write(fmt.Appendf(nil, "%s%s\n", recordMark, text)) // if the supervisor is gone, this process is about to end
+	}
+}
+
+// split separates the records from the crash report. A record that the crash has cut short is not valid JSON.
+func split(received []byte) (records [][]byte, report []byte) {
+	for line := range bytes.Lines(received) {
+		if record, isRecord := bytes.CutPrefix(line, []byte(recordMark)); isRecord && json.Valid(record) {
+			records = append(records, record)
+		} else {
+			report = append(report, line...)
+		}
+	}
+	return records, report
 }
 
 // Supervise runs this program again as a worker, forwards the signals to it, and returns its ending. A signal that kills the worker kills
@@ -41,15 +76,16 @@ func Supervise(signals ...os.Signal) *Ending {
 			_ = worker.Process.Signal(s) // it may have ended
 		}
 	}()
-	report, _ := io.ReadAll(link) // EOF comes when the worker exits
-	_ = worker.Wait()             // its state says more than the error
+	sent, _ := io.ReadAll(link) // EOF comes when the worker exits
+	_ = worker.Wait()           // its state says more than the error
 	if status, _ := worker.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
 		signal.Reset(status.Signal())
 		_ = syscall.Kill(os.Getpid(), status.Signal())
 		return &Ending{Code: 128 + int(status.Signal())} // as a shell reports it, in case the signal is late or ignored
 	}
+	kept, report := split(sent)
 	// SIGQUIT asks Go for the stacks of all goroutines.
-	return &Ending{Code: worker.ProcessState.ExitCode(), Crashed: len(report) > 0 && !bytes.HasPrefix(report, []byte("SIGQUIT"))}
+	return &Ending{Code: worker.ProcessState.ExitCode(), Crashed: len(report) > 0 && !bytes.HasPrefix(report, []byte("SIGQUIT")), Kept: kept}
 }
 
 // start starts the worker. It inherits its socket under the same number, so that it also keeps the descriptors which arguments such as
@@ -82,6 +118,7 @@ func work(fd int) {
 	_ = os.Unsetenv(variable) // it cannot fail on Unix
 	syscall.CloseOnExec(fd)
 	link := os.NewFile(uintptr(fd), "supervisor")
+	supervisor.Store(link)
 	_ = debug.SetCrashOutput(link, debug.CrashOptions{}) // without it, a crash keeps Go's exit code
 	go func() {
 		if _, err := io.Copy(io.Discard, link); err == nil { // the supervisor writes nothing

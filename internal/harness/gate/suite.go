@@ -174,6 +174,9 @@ type Run struct {
 	// Extend returns the cases with the steps that the live servers add. It may be nil.
 	Extend func(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case
 
+	// Entries gets an entry for each case and mode. It may be nil.
+	Entries *register.Entries
+
 	// The callbacks below are called one at a time. Any may be nil.
 
 	// Started is called when a case begins, and again when it is retried.
@@ -192,7 +195,7 @@ type Outcome struct {
 	Results []*verdict.Result
 	// NotRun names the other cases.
 	NotRun []string
-	// StoppedBy is the flag that left them unfinished. It is empty if there are none, or if the run was interrupted.
+	// StoppedBy is the flag that left cases unfinished. It is empty if there are none, or if the run was interrupted.
 	StoppedBy string
 
 	notRunSteps int
@@ -220,7 +223,15 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 	if !s.IsRecordedBuild() {
 		cfg.Unrecorded = new(runner.ShownBugs)
 	}
-	events := runner.Events{Counting: r.Counting, Doubted: withoutCase(r.Pending), Finished: func(_ *scenario.Case, res *verdict.Result) {
+	entries, steps := cmp.Or(r.Entries, new(register.Entries)), map[string]int{}
+	for _, mode := range s.Modes() {
+		for _, c := range cases {
+			entries.Open(entryOf(c, mode))
+			steps[c.Name()] = len(c.StepList())
+		}
+	}
+	events := runner.Events{Counting: r.Counting, Doubted: withoutCase(r.Pending), Finished: func(c *scenario.Case, res *verdict.Result) {
+		judge.CloseCase(entries, entryOf(c, cfg.Mode), res)
 		judge.EnterCase(register.Of(s.Oracle, s.Target), res)
 		if s.nameKnownFault(res); r.Finished != nil {
 			r.Finished(res)
@@ -230,30 +241,32 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 		events.Started = func(c *scenario.Case) { r.Started(c.Name(), cfg.Mode) }
 	}
 	for _, cfg.Mode = range s.Modes() {
-		results := make([]*verdict.Result, len(cases))
-		if out.NotRun == nil { // otherwise the first mode was stopped
-			if s.Baseline.Mode() != cfg.Mode {
-				s.Baseline.SetMode(cfg.Mode)
-			}
-			results = s.runAll(ctx, cases, cfg, parallel, events)
+		if s.Baseline.Mode() != cfg.Mode {
+			s.Baseline.SetMode(cfg.Mode)
 		}
-		for i, result := range results {
-			if result == nil {
-				out.NotRun = append(out.NotRun, cases[i].Name())
-				out.notRunSteps += len(cases[i].StepList())
-			} else {
-				out.Results = append(out.Results, result)
-			}
+		results := s.runAll(ctx, cases, cfg, parallel, events)
+		isStopped := slices.Contains(results, nil)
+		out.Results = append(out.Results, slices.DeleteFunc(results, func(res *verdict.Result) bool { return res == nil })...)
+		if isStopped {
+			break
 		}
 	}
+	for _, e := range entries.StillOpen(register.KindCase) {
+		out.NotRun = append(out.NotRun, e.Input)
+		out.notRunSteps += steps[e.Input]
+	}
 	switch {
-	case out.NotRun == nil:
+	case entries.StillOpen(register.KindCase, register.KindTrial, register.KindCounter) == nil:
 	case context.Cause(ctx) == errMaxTime:
 		out.StoppedBy = fmt.Sprint(errMaxTime, " ", r.MaxTime)
 	case ctx.Err() == nil:
 		out.StoppedBy = "--fail-fast"
 	}
 	return out
+}
+
+func entryOf(c *scenario.Case, mode string) register.Entry {
+	return register.Entry{Kind: register.KindCase, Input: c.Name(), Detail: mode}
 }
 
 func withoutCase(f func(*verdict.Result)) func(*scenario.Case, *verdict.Result) {

@@ -3,6 +3,7 @@ package overview
 import (
 	"cmp"
 	"fmt"
+	"strings"
 )
 
 // These begin the names of the results that a fuzzer adds to a run. Cases have "bus/" already.
@@ -28,4 +29,9 @@ func (e *Episodes) Shortfall() string {
 	}
 	return fmt.Sprintf("fuzz %s had time for only %d of its %d episodes; --rest-of runs the others.",
 		cmp.Or(e.Fuzzer, "swarm"), e.Next-e.First, e.End-e.First)
+}
+
+// IsOfFuzzer reports whether the name of a result is that of a fuzzer in a gate.
+func IsOfFuzzer(name string) bool {
+	return strings.HasPrefix(name, SwarmResults) || strings.HasPrefix(name, BusResults)
 }

@@ -1,5 +1,6 @@
 // Package register keeps the failures of a run or a campaign: every crash, hang, sanitizer's report and broken check of either build,
-// and the counts and rulings of their trials.
+// and the counts and rulings of their trials. It also keeps the entries of a run, which show whether all that was planned or seen has an
+// outcome (entries.go).
 //
 // Crashes and reports are recorded by the driver that starts the servers (watch.go), so no caller can overlook one. Engines add what only
 // they can see. The package decides nothing: package judge reads the counts, and enters its rulings (trials.go).

@@ -1,0 +1,54 @@
+package evidence
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+)
+
+// This file follows the open entries of a run into its public summary, and into a merge.
+
+func (s *Summary) hasResult(name string) bool {
+	return slices.ContainsFunc(s.Cases, func(c CaseEntry) bool { return c.Case == name })
+}
+
+// publicOpen returns only the names of the cases that --rest-of must repeat. More could reveal a crash that has shipped.
+func (s *Summary) publicOpen(private map[string]bool) (open []register.Entry) {
+	for _, e := range s.Open {
+		if name := (register.Entry{Input: e.Input}); s.hasResult(e.Input) && !private[e.Input] && !slices.Contains(open, name) {
+			open = append(open, name)
+		}
+	}
+	return open
+}
+
+// stillOpen returns the entries of a shard that no newer run has repeated.
+func (sh *shard) stillOpen(newer []*shard) []register.Entry {
+	return slices.DeleteFunc(slices.Clone(sh.Open), func(e register.Entry) bool {
+		if overview.IsOfFuzzer(e.Input) {
+			return sh.isContinuedBy(newer)
+		}
+		return slices.ContainsFunc(newer, func(o *shard) bool {
+			// An input without a result is a probe, which every run repeats, or it was cut off, and is left as a case or an episode.
+			return o.hasResult(e.Input) || !sh.hasResult(e.Input) && o.Shard == sh.Shard
+		})
+	})
+}
+
+// isTriedAgain reports whether a result is that of a fuzzer's finding whose trial was cut short, and whose episode a newer run has repeated.
+func (sh *shard) isTriedAgain(name string, newer []*shard) bool {
+	isOpen := slices.ContainsFunc(sh.Open, func(e register.Entry) bool { return e.Input == name })
+	return isOpen && overview.IsOfFuzzer(name) && sh.isContinuedBy(newer)
+}
+
+// caseSetOfRest returns the CaseSet of the run that --rest-of makes of a public summary.
+func (s *Summary) caseSetOfRest() string {
+	names := slices.Clone(s.NotRun)
+	for _, e := range s.Open {
+		if !overview.IsOfFuzzer(e.Input) {
+			names = append(names, e.Input)
+		}
+	}
+	return caseSet(names)
+}

@@ -1,0 +1,73 @@
+package register
+
+import (
+	"slices"
+	"sync"
+)
+
+// Kind says what an [Entry] stands for.
+type Kind string
+
+// The kinds of entry. A run plans its cases and episodes, and comes across the others.
+const (
+	KindCase    Kind = "case"
+	KindEpisode Kind = "episode"
+	// KindTrial is the rest of a case that has a result: its later steps, or the reruns that a difference needs.
+	KindTrial Kind = "trial"
+	// KindCounter is a counter that differs between two builds in a case, and has not been tried.
+	KindCounter Kind = "counter"
+	// KindFailure is a crash, a hang or a sanitizer's report that no ruling covers.
+	KindFailure Kind = "failure"
+)
+
+// Entry is something that a run must account for. It is stored in summary.json if it is still open at the end.
+type Entry struct {
+	// Kind is empty in a public summary, which must not say where a server has crashed.
+	Kind Kind `json:"kind,omitempty"`
+	// Input names what must run again to close the entry: a case, or the fuzzer of an episode. A failure may have a probe, or nothing.
+	Input string `json:"input,omitempty"`
+	// Detail tells the entries of one input apart: the mode of a case, the number of an episode, or the signature of a failure.
+	Detail string `json:"detail,omitempty"`
+}
+
+// Entries has the open entries of one run. Anyone may open an entry, and only package judge closes one, so whatever an engine drops stays
+// open. The zero value is ready to use, and safe for concurrent use.
+type Entries struct {
+	mu   sync.Mutex
+	open []Entry
+}
+
+// Open adds an entry. One that is opened twice, as a case is with --times, must be closed twice.
+func (l *Entries) Open(e Entry) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.open = append(l.open, e)
+}
+
+// CloseEntry is for package judge.
+func (l *Entries) CloseEntry(e Entry) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if at := slices.Index(l.open, e); at >= 0 {
+		l.open = slices.Delete(l.open, at, at+1)
+	}
+}
+
+// StillOpen returns the open entries of some kinds, or of all if none is given, in the order in which they were opened.
+func (l *Entries) StillOpen(kinds ...Kind) (open []Entry) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, e := range l.open {
+		if len(kinds) == 0 || slices.Contains(kinds, e.Kind) {
+			open = append(open, e)
+		}
+	}
+	return open
+}
+
+// OpenUnruled opens an entry for each failure of the target that no ruling covers. A run calls it once, after its last trial.
+func (l *Entries) OpenUnruled(r Register) {
+	for _, row := range r.Unruled() {
+		l.Open(Entry{Kind: KindFailure, Input: row.Input.Name, Detail: row.Signature.String()})
+	}
+}
