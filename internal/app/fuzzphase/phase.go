@@ -85,8 +85,14 @@ func (p Phases) AwaitSearch(cases gate.Outcome) {
 	}
 }
 
-// Finish runs what is left of the phases.
+// Finish runs what is left of the phases. Two searches that follow the cases run side by side, so that a long trial in one does not hold up
+// the other. They take turns only if there are too few open files for both.
 func (p Phases) Finish(ctx context.Context, cases gate.Outcome) (Result, error) {
+	if resources.Files() >= filesForBoth {
+		p.swarm.startAfter(ctx, cases)
+		p.bus.startAfter(ctx, cases)
+		p.AwaitSearch(cases)
+	}
 	err := errors.Join(p.swarm.finish(ctx, cases), p.bus.finish(ctx, cases))
 	a, b := &p.swarm.result, &p.bus.result
 	return Result{
@@ -182,10 +188,15 @@ func (p *phase) start(ctx context.Context) {
 	})
 }
 
-func (p *phase) finish(ctx context.Context, cases gate.Outcome) error {
+// startAfter starts a search that follows the cases, unless it has started or the run ends with the cases.
+func (p *phase) startAfter(ctx context.Context, cases gate.Outcome) {
 	if p.searched == nil && p.isWanted() && p.goesOnAfter(cases) {
 		p.start(ctx)
 	}
+}
+
+func (p *phase) finish(ctx context.Context, cases gate.Outcome) error {
+	p.startAfter(ctx, cases)
 	if p.searched != nil {
 		defer p.stop()
 		p.release()
