@@ -30,8 +30,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// scene is a run with the bundled node on both sides, and a fault at one site of the target. It leaves out --new, whose dozens of reruns
-// take minutes in real time.
+// scene is a run with the bundled node on both sides, and a fault at one site of the target.
 type scene struct {
 	site   site
 	excuse outcomes.Outcome
@@ -41,6 +40,8 @@ type scene struct {
 	ofReference excusetest.Fault
 	// unreached is set if the excuse keeps the run from the site.
 	unreached bool
+	// once limits the fault to its first hit, and gives it all its reruns. They take time, so the other scenes have only one.
+	once bool
 }
 
 func TestExcuses(t *testing.T) {
@@ -48,6 +49,7 @@ func TestExcuses(t *testing.T) {
 	node := oracletest.Bundled(t)
 	excusetest.Cross(t, excusetest.Bus, map[string]scene{
 		"unsent":       {site: atMeet, excuse: outcomes.NotSent},
+		"once":         {site: atPong, excuse: outcomes.Rare, episodes: []*busgen.Episode{onePing()}, once: true},
 		"closed":       {site: atPong, excuse: outcomes.LinkClosed, episodes: []*busgen.Episode{pingAndBadPrefix()}},
 		"reset":        {site: atReset, excuse: outcomes.AfterReset, episodes: []*busgen.Episode{raisesEpoch(), raisesEpoch()}},
 		"moved":        {site: atPong, excuse: outcomes.Held, episodes: []*busgen.Episode{turnsUp(busgen.Options{}, true)}, unreached: true},
@@ -80,13 +82,13 @@ func raisesEpoch() *busgen.Episode {
 // run also requires that a fault at a site within reach has struck, and that the scene's excuse was counted in that very run.
 func (s scene) run(t *testing.T, node oracle.Driver, kind refkind.Kind, fault excusetest.Fault) (r excusetest.Result) {
 	t.Helper()
-	n, failures := &faultyNetwork{t: t, site: s.site}, register.New()
+	n, failures := &faultyNetwork{t: t, site: s.site, once: s.once}, register.New()
 	var strikes atomic.Int64
 	reference := failures.Reference.Watch(n.build(node, s.ofReference, new(atomic.Int64)))
 	target := failures.Target.Watch(n.build(node, fault, &strikes))
 	ctx := transport.WithDialer(t.Context(), n.dial)
 	if s.episodes == nil {
-		r = runUnsafeCase(ctx, t, target)
+		r = runUnsafeCase(ctx, t, runner.Config{Oracle: reference, Target: target, OnlyNew: kind == refkind.OtherBuild})
 	} else {
 		r = s.runCampaign(ctx, t, kind, reference, target)
 	}
@@ -119,18 +121,19 @@ ok
 
 // runUnsafeCase adds a case without a fault, because a run that skips every case does not pass. It does without a suite, which would stretch the
 // wait for a lost reply tenfold on a busy machine.
-func runUnsafeCase(ctx context.Context, t *testing.T, target oracle.Driver) (r excusetest.Result) {
+func runUnsafeCase(ctx context.Context, t *testing.T, cfg runner.Config) (r excusetest.Result) {
 	t.Helper()
+	cfg.Seed, cfg.Mode = 1, runner.Strict
 	var report strings.Builder
 	for _, c := range []*scenario.Case{
 		casetest.Parse(t, "answers_meet.case", answersMeet),
 		casetest.Parse(t, "healthy.case", casetest.PacketHeader+startsNode+"a PING\n----\n+PONG\n"),
 	} {
-		res := runner.Run(ctx, c, runner.Config{Target: target, Seed: 1, Mode: runner.Strict})
+		res := runner.Run(ctx, c, cfg)
 		r.Merge(res.Counts())
 		fmt.Fprintf(&report, "%s: %s: %s\n", res.Case, res.Verdict, res.Cause)
 	}
-	r.ExitCode, r.Report = r.RunExitCode(outcomes.Policy{}), report.String()
+	r.ExitCode, r.Report = r.RunExitCode(outcomes.Policy{OnlyNew: cfg.OnlyNew}), report.String()
 	return r
 }
 
@@ -189,6 +192,9 @@ func (s scene) runCampaign(ctx context.Context, t *testing.T, kind refkind.Kind,
 	e.references, e.reducers.pools = nil, nil
 	opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir()}
 	opts.Triage = triage.Options{Oracle: reference, Target: target, OnlyNew: kind == refkind.OtherBuild, Times: 1, ReduceBudget: time.Nanosecond}
+	if s.once {
+		opts.Triage.Times = 0
+	}
 	fixed := fixedEpisodes{engine: e, episodes: s.episodes}
 	if s.site == atUndefined {
 		fixed.undefined = []sheetJob{missingExtensionJob(t)}

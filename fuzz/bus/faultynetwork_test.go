@@ -40,8 +40,10 @@ const (
 // faultyNetwork injects faults into the loopback connections to real nodes. It works through the dialer, so that a node keeps the ports that it
 // announces. Puppets do not use the dialer, so a fault on the bus does not reproduce in the case of a finding, and one hit must fail the run.
 type faultyNetwork struct {
-	t     *testing.T
-	site  site
+	t    *testing.T
+	site site
+	// once limits a fault at [atPong] to its first hit.
+	once  bool
 	nodes sync.Map // *faultyNode by client address and by bus address
 }
 
@@ -154,7 +156,7 @@ func readFrame(r io.Reader) ([]byte, error) {
 
 // answer returns what the node sends in the place of a PONG.
 func (n *faultyNode) answer(pong []byte) []byte {
-	if n.fault == "" {
+	if n.fault == "" || n.network.once && n.strikes.Load() > 0 {
 		return pong
 	}
 	switch number := n.strike(); n.fault {

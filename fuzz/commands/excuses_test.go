@@ -18,7 +18,14 @@ import (
 
 // scene is a stream of a few windows with one command each. site is the window that has the target's fault, and silent the one that neither
 // build answers. They count from 1, and zero means none.
-type scene struct{ site, silent int }
+type scene struct {
+	site, silent int
+	// oldCrash is the window at which the reference crashes. The target does too, unless the crash is fixed.
+	oldCrash int
+	fixed    bool
+	// once limits the fault to the first time that a server gets the command.
+	once bool
+}
 
 const (
 	sceneSeed    = 1
@@ -30,6 +37,12 @@ var scenes = map[string]scene{
 	"before-silence": {site: 1, silent: 2},
 	"at-silence":     {site: 2, silent: 2},
 	"after-silence":  {site: 3, silent: 2},
+
+	"before-old-crash": {site: 1, oldCrash: 2},
+	"after-old-crash":  {site: 3, oldCrash: 2},
+	"before-fixed":     {site: 1, oldCrash: 2, fixed: true},
+	"after-fixed":      {site: 3, oldCrash: 2, fixed: true},
+	"once":             {site: 3, once: true},
 }
 
 func TestExcuses(t *testing.T) {
@@ -50,10 +63,17 @@ func sceneStream(t *testing.T) map[int]string {
 }
 
 // build returns the scripts of a build's servers.
-func (s scene) build(stream map[int]string, fault excusetest.Fault) func() ratetest.Script {
+func (s scene) build(stream map[int]string, fault excusetest.Fault, hasOldCrash bool) func() ratetest.Script {
 	var replies atomic.Int64
+	var struck atomic.Bool
 	script := func(line string) string {
-		switch isSite := line == stream[s.site]; {
+		fault, isSite := fault, line == stream[s.site]
+		if isSite && s.once && struck.Swap(true) {
+			fault = ""
+		}
+		switch {
+		case hasOldCrash && line == stream[s.oldCrash]:
+			return ratetest.Crash + "old"
 		case isSite && fault == excusetest.Error:
 			return excusetest.ErrorReply
 		case isSite && fault == excusetest.Crash:
@@ -80,7 +100,8 @@ func (e ofSceneSeed) Episode(ctx context.Context, _ uint64) (campaign.Stats, []t
 func runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) (r excusetest.Result) {
 	t.Helper()
 	stream := sceneStream(t)
-	ratetest.OnScriptedServers(t, s.build(stream, ""), s.build(stream, fault), func(ctx context.Context, t *testing.T, sides ratetest.Sides) {
+	reference, target := s.build(stream, "", true), s.build(stream, fault, !s.fixed)
+	ratetest.OnScriptedServers(t, reference, target, func(ctx context.Context, t *testing.T, sides ratetest.Sides) {
 		e := inMemoryEngine(t, sides)
 		e.opts.Commands = sceneWindows
 		opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir(), Serial: true, Target: oracle.Identity{How: oracle.Bundled}}

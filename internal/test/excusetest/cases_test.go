@@ -37,8 +37,8 @@ type scene struct {
 	// reference and target have further replies of each build. The fault takes the place of the target's.
 	reference, target map[string]string
 	// once limits the fault to the first server that gets the command, oneReply to its first reply, and referenceOnce does so for the reference's
-	// further replies.
-	once, oneReply, referenceOnce bool
+	// further replies. targetOnce is the same for the target's.
+	once, oneReply, referenceOnce, targetOnce bool
 	// from, if not empty, is the command until which a server has neither the fault nor further replies.
 	from string
 	// reply, if not nil, puts the number at the site in a text.
@@ -63,10 +63,13 @@ var (
 	crashes  = map[string]string{"ECHO x": ratetest.Crash + "old"}
 	oldWords = map[string]string{"STRLEN k x": "-ERR old words"}
 	newWords = map[string]string{"STRLEN k x": "-ERR new words"}
-	unknown  = map[string]string{"GAINED k": "-ERR unknown command 'GAINED', with args beginning with: 'k' "}
+	unknown  = map[string]string{"GAINED k": unknownReply}
 )
 
-const gained = "a GAINED k\n----\n:5\n\n"
+const (
+	unknownReply = "-ERR unknown command 'GAINED', with args beginning with: 'k'"
+	gained       = "a GAINED k\n----\n" + unknownReply + "\n\n"
+)
 
 const (
 	// view shows a node's view of the cluster.
@@ -102,8 +105,11 @@ func roleWith(n int64) string {
 	return "*3\r\n$6\r\nmaster\r\n:0\r\n*0"
 }
 
-func allowGained(_ *gate.Suite, r *gate.Run, _ *scenario.Case) {
-	r.Added = addition.Names{Commands: []string{"GAINED"}}
+// allowGained does nothing without a live reference, because only that can show what the target has gained.
+func allowGained(s *gate.Suite, r *gate.Run, _ *scenario.Case) {
+	if s.Oracle != nil {
+		r.Added = addition.Names{Commands: []string{"GAINED"}}
+	}
 }
 
 // crashesRedis returns the name of a case in which the recorded release is known to fail.
@@ -133,6 +139,7 @@ var scenes = map[string]scene{
 	"fixed":            {reference: map[string]string{"STRLEN k": ratetest.Crash + "old"}},
 	"after-fixed":      {steps: earlier + strlen, reference: crashes},
 	"rare":             {once: true},
+	"after-rare":       {site: ofSnapshot, target: map[string]string{"CLUSTER SLOTS": ratetest.Silence}, targetOnce: true},
 
 	"fatal-query": {site: ofSnapshot, adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) {
 		s.Probed.Fatal, s.Probed.Missing = client.NoRole, client.NoRole
@@ -141,7 +148,9 @@ var scenes = map[string]scene{
 		s.Probed.Lacks = feature.Data
 	}},
 	"both-lack": {header: "needs: data\n", adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) {
-		s.Probed.Lacks, s.Probed.Reference.Lacks = feature.Data, feature.Data
+		if s.Probed.Lacks = feature.Data; s.Probed.Reference != nil {
+			s.Probed.Reference.Lacks = feature.Data
+		}
 	}},
 	"reference-bug": {name: crashesRedis()},
 	"unrecorded":    {adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Unrecorded = "none" }},
@@ -164,6 +173,7 @@ var scenes = map[string]scene{
 	"end-entry": {steps: invalidCall + strlen, reference: oldWords, target: newWords, baseline: current + "end | wording | ours"},
 
 	"defended":       {site: view, steps: viewStep, reference: viewed, target: defended, mode: runner.Hardened},
+	"when-defended":  {site: ofSnapshot, steps: viewStep, reference: viewed, target: defended, mode: runner.Hardened},
 	"after-defended": {steps: viewStep + strlen, reference: viewed, target: defended, mode: runner.Hardened},
 	"fixed-answer": {
 		builtIn: "repl/element_commands", site: wrapsIndex,
@@ -260,7 +270,7 @@ func runCase(t *testing.T, s scene, kind refkind.Kind, fault Fault) (r Result) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	reference, target := s.build(s.reference, s.referenceOnce, "", 1), s.build(s.target, false, fault, 2)
+	reference, target := s.build(s.reference, s.referenceOnce, "", 1), s.build(s.target, s.targetOnce, fault, 2)
 	ratetest.OnScriptedServers(t, reference, target, func(ctx context.Context, _ *testing.T, sides ratetest.Sides) {
 		suite, run := g.On(sides.Target), gate.Run{Seed: 1, Parallel: 1}
 		suite.Pace, suite.Probed = 1, &runner.Probed{Accept: g.Baseline.AcceptCause}

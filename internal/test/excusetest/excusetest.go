@@ -6,14 +6,10 @@
 package excusetest
 
 import (
-	"cmp"
 	_ "embed"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-	"sync"
-	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
@@ -68,10 +64,24 @@ const (
 	Unplanted Engine = "none"
 )
 
+// References returns the kinds of reference that an engine can have. Redis is a sample of the other engines, so it need not cover any.
+func (e Engine) References() []refkind.Kind {
+	switch e {
+	case Cases:
+		return []refkind.Kind{refkind.OtherBuild, refkind.Trusted, refkind.Recorded}
+	case Swarm, Cluster:
+		return []refkind.Kind{refkind.OtherBuild, refkind.Trusted, refkind.None}
+	case Commands, Bus:
+		return []refkind.Kind{refkind.OtherBuild, refkind.Trusted}
+	default:
+		return nil
+	}
+}
+
 // Row is one place to which an excuse applies.
 type Row struct {
 	Engine Engine
-	// Scene names the set-up in the engine's test, and Where describes it for the manual.
+	// Scene names the set-up in the engine's test, and Where describes it for the manual. For [Unplanted], Scene lists engines.
 	Scene, Where string
 	Excuse       outcome.Outcome
 	// References has the kinds of reference with which the scene runs. It is empty if the row has no scene.
@@ -80,34 +90,52 @@ type Row struct {
 	Passes map[Fault]bool
 	// Idle is set if the excuse comes close, but need not apply in any run.
 	Idle bool
+	// Never is set if the excuse does not apply with these kinds of reference. Passes is then empty.
+	Never bool
 }
+
+// never stands in the place of the cells of a row that has [Row].Never set.
+const never = "never"
 
 //go:embed excuses.txt
 var table string
 
 // Rows returns the table.
 func Rows() (rows []Row) {
-	columns := append([]Fault{""}, Faults()...)
 	for line := range strings.Lines(table) {
 		if strings.HasPrefix(line, "#") || strings.TrimSpace(line) == "" {
 			continue
 		}
 		head, where, _ := strings.Cut(line, "|")
 		words := strings.Fields(head)
-		if len(words) != 5 || len(words[4]) != len(columns) || strings.Trim(words[4], "=px-") != "" {
+		if len(words) != 5 || words[4] != never && (len(words[4]) != len(cellFaults) || strings.Trim(words[4], "=px-") != "") {
 			panic(fmt.Sprintf("excuses.txt: bad line %q", line))
 		}
-		cells := words[4]
-		idle := cells[0] == '=' || cells[0] == '-' && !strings.Contains(cells, "p")
-		row := Row{Engine(words[0]), words[2], strings.TrimSpace(where), outcome.Outcome(words[1]), parseReferences(words[3]), map[Fault]bool{}, idle}
-		for i, cell := range cells {
-			if cell != '-' {
-				row.Passes[columns[i]] = cell != 'x'
-			}
+		row := Row{Engine: Engine(words[0]), Scene: words[2], Where: strings.TrimSpace(where), References: parseReferences(words[3])}
+		if cells := words[4]; cells == never {
+			row.Never = true
+		} else {
+			row.Passes, row.Idle = parseCells(cells), cells[0] == '=' || cells[0] == '-' && !strings.Contains(cells, "p")
 		}
-		rows = append(rows, row)
+		for excuse := range strings.SplitSeq(words[1], ",") {
+			row.Excuse = outcome.Outcome(excuse)
+			rows = append(rows, row)
+		}
 	}
 	return rows
+}
+
+// cellFaults has the fault of each cell of a line.
+var cellFaults = append([]Fault{""}, Faults()...)
+
+func parseCells(cells string) map[Fault]bool {
+	passes := map[Fault]bool{}
+	for i, cell := range cells {
+		if cell != '-' {
+			passes[cellFaults[i]] = cell != 'x'
+		}
+	}
+	return passes
 }
 
 var referenceWords = map[string]refkind.Kind{"new": refkind.OtherBuild, "trusted": refkind.Trusted, "recorded": refkind.Recorded, "none": refkind.None}
@@ -129,65 +157,4 @@ func parseReferences(list string) (kinds []refkind.Kind) {
 // Missed lists the faults with which a run passes.
 func (row Row) Missed() []Fault {
 	return slices.DeleteFunc(Faults(), func(f Fault) bool { return !row.Passes[f] })
-}
-
-// Result is what became of one run. Report is shown if that is not what the table says.
-type Result struct {
-	outcome.Counts
-	ExitCode int
-	Report   string
-}
-
-// Cross runs every cell of an engine's rows, with each of the row's kinds of reference. A row must have a scene and a scene a row.
-// Unless a row is idle, one of its runs must count its excuse.
-func Cross[Scene any](t *testing.T, engine Engine, scenes map[string]Scene, run func(*testing.T, Scene, refkind.Kind, Fault) Result) {
-	t.Helper()
-	unused := maps.Clone(scenes)
-	for _, row := range Rows() {
-		if row.Engine != engine {
-			continue
-		}
-		scene, ok := scenes[row.Scene]
-		if !ok {
-			t.Fatalf("the scene %q is missing", row.Scene)
-		}
-		delete(unused, row.Scene)
-		for _, kind := range row.References {
-			t.Run(row.Scene+"/"+kind.String(), func(t *testing.T) {
-				t.Parallel()
-				row.check(t, func(t *testing.T, f Fault) Result { return run(t, scene, kind, f) })
-			})
-		}
-	}
-	if len(unused) > 0 {
-		t.Errorf("scenes without a row in excuses.txt: %v", slices.Sorted(maps.Keys(unused)))
-	}
-}
-
-func (row Row) check(t *testing.T, run func(*testing.T, Fault) Result) {
-	t.Helper()
-	var counts outcome.Counts
-	var mu sync.Mutex
-	cell := func(t *testing.T, f Fault) {
-		t.Helper()
-		r := run(t, f)
-		if passes := r.ExitCode == outcome.ExitOK; passes != row.Passes[f] {
-			t.Errorf("fault %q: exit code %d, but in excuses.txt passing is %t\n%+v\n%s", f, r.ExitCode, row.Passes[f], r.Counts, r.Report)
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		counts.Merge(r.Counts)
-	}
-	var cells sync.WaitGroup
-	for _, f := range slices.Sorted(maps.Keys(row.Passes)) {
-		if row.Engine == Bus { // its cells mostly wait in real time, so -parallel should not limit them
-			cells.Go(func() { t.Run(cmp.Or(string(f), "no fault"), func(t *testing.T) { cell(t, f) }) })
-		} else {
-			cell(t, f)
-		}
-	}
-	cells.Wait()
-	if !row.Idle && !counts.Has(row.Excuse) {
-		t.Errorf("no run has the outcome %s: %+v", row.Excuse, counts)
-	}
 }

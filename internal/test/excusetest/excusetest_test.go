@@ -43,7 +43,7 @@ func TestEveryExcuseHasARow(t *testing.T) {
 			t.Errorf("the outcome %s lets a run pass: add a line to excuses.txt, and a scene that plants each fault where it applies", rule.Outcome)
 		}
 	}
-	unplanted := 0
+	unplanted := map[string]bool{}
 	for _, r := range rows {
 		hasEngine := slices.Contains([]Engine{Cases, Swarm, Cluster, Commands, Bus}, r.Engine)
 		isComplete := !slices.ContainsFunc(append(Faults(), ""), func(f Fault) bool {
@@ -54,16 +54,30 @@ func TestEveryExcuseHasARow(t *testing.T) {
 		case !known[r.Excuse]:
 			t.Errorf("there is no outcome %s", r.Excuse)
 		case r.Engine == Unplanted && len(r.Passes) == 0:
-			unplanted++
+			unplanted[r.Where] = true
 			if !slices.ContainsFunc(rows, func(other Row) bool { return other.Excuse == r.Excuse && other.Engine != Unplanted }) {
 				t.Errorf("the outcome %s has no scene: add one that plants each fault where it applies", r.Excuse)
 			}
+		case r.Never && hasEngine:
 		case r.Engine == Redis && len(r.Passes) > 0, hasEngine && isComplete:
 		default:
 			t.Errorf("%s %s: the cells do not suit the engine", r.Engine, r.Scene)
 		}
 	}
-	if most := 4; unplanted > most {
-		t.Errorf("%d lines have no engine, more than the %d that are older than this test", unplanted, most)
+	if most := 4; len(unplanted) > most {
+		t.Errorf("%d lines have no engine, more than the %d that are older than this test", len(unplanted), most)
+	}
+}
+
+func TestEveryExcuseHasARowForEachKindOfReference(t *testing.T) {
+	rows := Rows()
+	for _, row := range rows {
+		for _, kind := range row.Engine.References() {
+			if !slices.ContainsFunc(rows, func(r Row) bool {
+				return r.Engine == row.Engine && r.Excuse == row.Excuse && slices.Contains(r.References, kind)
+			}) {
+				t.Errorf("%s %s has no line for the reference %q: give its cells, or never", row.Engine, row.Excuse, kind)
+			}
+		}
 	}
 }

@@ -47,8 +47,21 @@ func misses(b *bytes.Buffer) error {
 			fmt.Fprintf(b, "| %s | `%s` |\n", row.Where, row.Excuse)
 		}
 	}
+	fmt.Fprint(b, beyondOutcomes)
 	return nil
 }
+
+// beyondOutcomes lists the gaps that no row can show, because no outcome stands for them.
+const beyondOutcomes = `
+## Beyond the outcomes
+
+- **Nothing checks ` + "`fsync`" + `.** A server is killed, but its machine never loses power, so what it has written survives in the page cache.
+  A server that acknowledges a write before it is on the disk passes, even with ` + "`appendfsync always`" + `.
+- **Without a reference, a target that votes too soon passes ` + "`fuzz cluster`" + `.** Servers differ in how long they wait between two votes, so
+  slotdiff asks the reference first. If there is none, it asks the target, which thereby waives that check for itself.
+- **One rerun confirms a failure in a long input in virtual time**, if it is a crash, a hang or a broken check. Such an input repeats
+  exactly, so further reruns would show the same. Only the reduced input gets a full trial.
+`
 
 func referencesText(row excusetest.Row) string {
 	var names []string
