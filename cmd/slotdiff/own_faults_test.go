@@ -28,6 +28,7 @@ var injected = []struct{ file, function, code string }{
 	{"fuzz/bus/solo_finding.go", "func (ln *solo) episode(", `if fault == "own" { panic("in an episode") }`},
 	{"fuzz/bus/solo.go", "func (ln *solo) begin(", `if fault == "stray" { go panic("in a goroutine"); select {} }`},
 	{"harness/runner/internal/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "own" && op.Times > 1 { panic("in a case") }`},
+	{"harness/runner/internal/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "stray" && op.Times > 1 { go panic("beside a case"); select {} }`},
 }
 
 // buildWithFaults builds slotdiff, and with it the bundled node, with the injected faults.
@@ -103,6 +104,14 @@ func (f faulty) failure(part string) (found evidence.Line) {
 	return found
 }
 
+// writeCases writes first.case, which expects an answer to PING, and flood.case, which reaches the faults in sendPacket.
+func (f faulty) writeCases(pong string) {
+	f.Helper()
+	setuptest.Write(f, filepath.Join(f.dir, "flood.case"),
+		"node a\n----\nok\n\npuppet p\n----\nok\n\np dial a\n----\nok\n\np send PING times=2\n----\nok\n")
+	setuptest.Write(f, filepath.Join(f.dir, "first.case"), "node a\n----\nok\n\na PING\n----\n"+pong+"\n")
+}
+
 func TestFaultsInThisProcess(t *testing.T) {
 	t.Parallel()
 	program := buildWithFaults(t)
@@ -139,9 +148,7 @@ func TestFaultsInThisProcess(t *testing.T) {
 	})
 	run("own", func(f faulty) {
 		f.exits(3, campaign, "panic: in an episode", "(*solo).episode(", ownbug.Notice, "report: ")
-		setuptest.Write(f, filepath.Join(f.dir, "flood.case"),
-			"node a\n----\nok\n\npuppet p\n----\nok\n\np dial a\n----\nok\n\np send PING times=2\n----\nok\n")
-		setuptest.Write(f, filepath.Join(f.dir, "first.case"), "node a\n----\nok\n\na PING\n----\n+PONG\n")
+		f.writeCases("+PONG")
 		f.exits(3, "slotdiff run first.case flood.case --oracle recorded --parallel 1 --out out", "panic: in a case", ownbug.Notice, "report: ")
 		f.exits(exit.BisectAbort, "slotdiff replay --bisect flood.case --oracle recorded", ownbug.Notice)
 	})
@@ -149,5 +156,17 @@ func TestFaultsInThisProcess(t *testing.T) {
 		f.exits(3, campaign, "panic: in a goroutine", ownbug.Notice)
 		f.fault = ""
 		f.exits(0, "test -e out/latest/log.jsonl")
+	})
+	t.Run("a run keeps its results after a panic that nothing recovers", func(t *testing.T) {
+		t.Parallel()
+		f := faulty{t, program, "stray", t.TempDir()}
+		f.writeCases("+PANG")
+		const both = "slotdiff run first.case flood.case --oracle recorded --parallel 1 "
+		f.exits(3, both+"--out parts/first", "panic: beside a case", ownbug.Notice, "--rest-of")
+		f.exits(0, "test -e parts/first/latest/report.html && ! ls -d parts/first/.partial-*")
+		f.fault = ""
+		f.exits(0, both+"--rest-of parts/first/latest --out parts/rest", "1 pass in")
+		f.exits(1, "slotdiff merge parts --out out", "1 pass, 1 fail")
+		f.exits(1, f.failure("first").ReplayCmd, "+PANG")
 	})
 }

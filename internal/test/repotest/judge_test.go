@@ -33,7 +33,8 @@ var decidesNothing = map[string]string{
 }
 
 // Other code may compare a ruling with an excuse, and pass on what the judge has returned. It may not name one as a value, fill in a tally,
-// or set the verdict of a step or a result. Package compare gives a single run its first verdicts, on which the judge then rules.
+// close an entry of the register, or set the verdict of a step or a result. Package compare gives a single run its first verdicts, on which
+// the judge then rules.
 func TestOnlyTheJudgeRules(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
@@ -60,7 +61,7 @@ func TestOnlyTheJudgeRules(t *testing.T) {
 			})
 		}
 	}
-	if len(inJudge) != 4 {
+	if len(inJudge) != 5 {
 		t.Errorf("the test is blind: in the judge itself it finds only %v", inJudge)
 	}
 	for name := range decidesNothing {
@@ -87,6 +88,9 @@ func ruling(p *typed.Package, n ast.Node, stack []ast.Node) string {
 	case *ast.Ident:
 		if isExcuse(p.TypesInfo.Uses[n]) && !isOnlyRead(p, stack) {
 			return "excuses a failure"
+		}
+		if fn, ok := p.TypesInfo.Uses[n].(*types.Func); ok && fn.FullName() == "(*"+registerPath+".Entries).CloseEntry" {
+			return "closes an entry"
 		}
 	case *ast.CompositeLit:
 		if name := p.TypesInfo.TypeOf(n).String(); n.Elts != nil && (name == judgePath+".Tally" || name == judgePath+".Trial") {
