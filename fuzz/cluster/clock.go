@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -9,9 +10,13 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
 // This file chooses between real and virtual time.
@@ -28,7 +33,7 @@ func (e *Engine) chooseMeans(ctx context.Context, env campaign.Env) error {
 		e.LeftOut = append(e.LeftOut, clock.LeftOut+"the baseline predates it, as it does new addresses and the check \"applies\"")
 		return nil
 	}
-	why := e.enableTurns(ctx, given == nil && choice == "")
+	why := e.enableTurns(ctx)
 	switch {
 	case why == nil:
 		e.means.Virtual = true
@@ -52,26 +57,53 @@ func (e *Engine) servers() (list []*live.Server) {
 	return list
 }
 
-// enableTurns says why not all servers can run in virtual time. With exactly, their runs must also repeat.
-func (e *Engine) enableTurns(ctx context.Context, exactly bool) error {
-	for _, s := range e.servers() {
-		err := s.EnableTurns(ctx)
-		if err == nil && exactly {
-			err = s.Repeats(ctx)
-		}
-		switch {
-		case err == nil:
-			e.target.Virtual = e.target.Virtual || s == e.target.Old // it comes after the new version
-		case s == e.target.New:
-			return fmt.Errorf("%s%w", clock.CannotTakeTurns, err)
-		case s == e.target.Old:
+// enableTurns says why not all servers can run in virtual time.
+func (e *Engine) enableTurns(ctx context.Context) error {
+	pair := virtual.Pair{Target: e.forProbe(ctx, e.target.New), TwoBuilds: e.referenceKind == refkind.OtherBuild, Required: true}
+	if e.oracle.New != nil && e.oracle.New != e.target.New {
+		pair.Reference = e.forProbe(ctx, e.oracle.New)
+	}
+	got := pair.Probe(ctx)
+	e.probed.AddProbe(got, triage.ProbeInput{Engine: e, Fuzzer: e.Name(), File: scheduleFile, Text: saved(live.ProbeSchedule())})
+	if got.Target != nil {
+		return got.Why()
+	}
+	if e.target.Old != e.target.New {
+		if _, err := e.forProbe(ctx, e.target.Old).Probe(ctx); err != nil {
 			return fmt.Errorf("the old version cannot take turns: %w", err)
-		default:
-			return fmt.Errorf("the reference cannot take turns: %w", err)
 		}
 	}
-	e.oracle.Virtual = true
-	return nil
+	for _, s := range e.servers() {
+		s.TakeTurns(got.Library)
+	}
+	e.target.Virtual, e.oracle.Virtual = true, got.Reference == nil
+	return got.Why()
+}
+
+// forProbe leaves out the check that runs repeat exactly if the user or a saved schedule asks for virtual time.
+func (e *Engine) forProbe(ctx context.Context, s *live.Server) *virtual.Build {
+	probe, side := live.ProbeSchedule(), live.Side{Old: s, New: s, Reference: s != e.target.New}
+	if given := e.opts.Schedule; clock.Chosen(ctx) == clock.Virtual || given != nil && !bytes.Equal(marshal(given), marshal(probe)) {
+		return s.Startable(ctx)
+	}
+	report := func(ran *sim.Schedule, run *record.Run) {
+		for _, v := range run.Violations {
+			if !side.Reference {
+				e.probed.Add(e.candidateOf(ran, v, run, new(record.Run), v.Check == record.Crash && e.control))
+			}
+		}
+	}
+	b := s.Probeable(ctx, func(run *record.Run) { report(probe, run) })
+	b.FailsInRealTime = func(ctx context.Context) bool {
+		inRealTime := plan.InRealTime(probe)
+		run, _ := e.runSide(ctx, inRealTime, side, live.Options{NoRestart: true}) // the episodes report a failure of the harness
+		if run.Complete || len(run.Violations) == 0 {
+			return false
+		}
+		report(inRealTime, run)
+		return true
+	}
+	return b
 }
 
 // onChosenClock returns the user's schedule as it is to run.

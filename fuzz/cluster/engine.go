@@ -70,6 +70,8 @@ type Engine struct {
 	load      live.Load
 	// waivers are the policies that the oracle does not follow.
 	waivers live.Waivers
+	// probed has what the probe of the clock has found, until an episode reports it.
+	probed triage.Pending
 	// Replay returns the command that runs the schedule in a file. It must be set if findings are saved.
 	Replay func(path string) string
 	// Workers is how many episodes run at once at most.
@@ -193,7 +195,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		stats.Undecided = uint64(target.Undecided)
 		stats.Remarks = append(stats.Remarks, "the search for a linearizable order of a key's operations ran out of time")
 	}
-	var found []triage.Candidate
+	found := e.probed.Take()
 	for _, v := range reference.Violations {
 		if v.Check == record.Crash {
 			found = append(found, e.candidateOf(s, v, reference, target, true))

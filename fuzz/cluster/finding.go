@@ -80,6 +80,8 @@ func (f *finding) kind() subject.Kind {
 	switch v := f.violation; {
 	case v.Check == record.Crash || v.Check == record.Logged || v.Check == record.Hang && f.other.Find(v) == nil:
 		return subject.Fatal
+	case v.Check == record.Turns:
+		return subject.VirtualOnly
 	case isMeasurement(v.Signature()):
 		return subject.Measurement
 	case f.input.engine.knownBug(v) != "", f.isRacy():

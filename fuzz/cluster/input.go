@@ -81,6 +81,7 @@ func (in input) Run(ctx context.Context, r subject.Request) (target, reference s
 	opts.Sought, opts.GoesOn = r.Sought, in.Virtual()
 	if r.RealTime {
 		s = plan.InRealTime(s)
+		in = in.with(s)
 	} else if in.Virtual() {
 		s = plan.InVirtualTime(s, r.Reseed)
 	}

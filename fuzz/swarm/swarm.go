@@ -100,11 +100,12 @@ func Open(ctx context.Context, env campaign.Env, o Options) (_ Engine, err error
 // ProbeClock says why the swarm cannot run the target in virtual time, or returns nil.
 func ProbeClock(ctx context.Context, env campaign.Env, o Options) error {
 	// Most servers fail this first part, which does not need the list of their commands.
-	if err := (&drive.Server{Driver: env.Target, Server: env.Server, Hook: env.Hook}).EnableTurns(ctx); err != nil {
+	if _, err := (&drive.Server{Driver: env.Target, Server: env.Server, Hook: env.Hook}).Startable(ctx).Probe(ctx); err != nil {
 		return err
 	}
 	s := drive.NewServer(o.Describe(ctx, env.Target)[0])
 	s.Server = env.Server
 	s.Prepare(ctx)
-	return engine.ProbeClock(ctx, s)
+	_, err := s.Probeable(ctx, nil).Probe(ctx)
+	return err
 }

@@ -105,6 +105,9 @@ func (t *Transcript) Diff(other *Transcript) string {
 	return ""
 }
 
+// Text returns all answers. It is equal for two transcripts that have no [Transcript.Diff].
+func (t *Transcript) Text() string { return fmt.Sprintf("%#v", t.all) }
+
 func commonPrefix(a, b string) (n int) {
 	for n < min(len(a), len(b)) && a[n] == b[n] {
 		n++

@@ -160,7 +160,7 @@ const (
 	Broken                  // a check that no timing excuses
 	Racy                    // a check that healthy servers fail now and then
 	Measurement             // a figure that is much worse than the other side's
-	VirtualOnly             // a hang that only virtual time shows
+	VirtualOnly             // a [failure.Stall]
 )
 
 // IsFatal reports whether a server has crashed, hangs, or has logged a sanitizer's report.

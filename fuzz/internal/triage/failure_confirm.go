@@ -73,13 +73,17 @@ func (p *proof) reproduced() bool { return p.trial.Hits+p.trial.Shared > 0 }
 
 // counts reports whether the failure has reproduced, and nothing excuses it.
 func (p *proof) counts() bool {
-	return p.outcome() == outcome.InheritedUnsafe || p.trial.Ruling == judge.Confirmed && p.trial.Hits > 0
+	o := p.outcome()
+	return o == outcome.InheritedUnsafe || p.trial.Ruling == judge.Confirmed && p.trial.Hits > 0 && o != outcome.Undecided
 }
 
 func (p *proof) isSmall() bool { return p.reduced || p.failure.Input.Steps() <= subject.FewSteps }
 
 // prove has the judge try a failure. If it does not reproduce, the engine's alternative inputs are tried.
 func (j traceRules) prove(ctx context.Context, f *subject.Failure) proof {
+	if j.situationOf(f).Plan().RealTimeFirst && !j.isOnlyListed(f) {
+		f = cmp.Or(j.hangInRealTime(ctx, f), f)
+	}
 	p := j.confirm(ctx, f, false)
 	if hints, ok := f.Evidence.(subject.Hints); ok && !p.reproduced() && !p.asSeen {
 		for _, other := range hints.Alternatives() {
@@ -89,6 +93,18 @@ func (j traceRules) prove(ctx context.Context, f *subject.Failure) proof {
 		}
 	}
 	return p
+}
+
+// hangInRealTime returns the hang that the input of a stall causes without slotdiff's library in the server, or nil. The hang then stands for
+// the stall in the register.
+func (j *job) hangInRealTime(ctx context.Context, stall *subject.Failure) *subject.Failure {
+	run, _ := j.run(ctx, stall.Input, subject.Request{Target: true, RealTime: true})
+	at := slices.IndexFunc(run.Failures, func(f *subject.Failure) bool { return f.Signature.Halts() })
+	if at < 0 {
+		return nil
+	}
+	judge.Enter(j.format.Register, stall.Signature, outcome.Duplicate)
+	return run.Failures[at]
 }
 
 // reopeningRuns is how often the target runs an alternative to an input whose failure has been ruled inherited. An alternative exists to make a
@@ -177,7 +193,7 @@ func classOf(f *subject.Failure) judge.Class {
 func (j *job) dutyOf(f *subject.Failure) judge.Duty {
 	switch {
 	case f.Kind == subject.VirtualOnly:
-		return judge.TakeTurns
+		return judge.DutyOfStall(j.inputReference())
 	case f.Mixed, j.reference == refkind.OtherBuild && !j.sidesRace():
 		return judge.Conform
 	case f.Kind.IsFatal() || f.Kind == subject.DataLoss:

@@ -27,7 +27,7 @@ func (j *job) isWorthReducing(p *proof) bool {
 	case p.excused():
 		return j.hasDoubled() && j.format.Avoid != nil || j.bugs.IsStored()
 	default:
-		return o != outcome.Sighted
+		return o != outcome.Sighted && o != outcome.Undecided
 	}
 }
 

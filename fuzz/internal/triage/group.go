@@ -146,7 +146,7 @@ func (g *Group) Verdict() verdict.Verdict {
 	switch {
 	case g.Known != "" || g.Ruling == outcome.Duplicate || g.ruling() == judge.Noise:
 		return verdict.Known
-	case g.ruling() == judge.Unconfirmed || g.Ruling == outcome.VirtualOnly:
+	case g.ruling() == judge.Unconfirmed || g.Ruling == outcome.VirtualOnly || g.Ruling == outcome.Undecided:
 		return verdict.Unknown
 	case g.Kind.OfOracle():
 		return verdict.OracleFault
@@ -190,7 +190,7 @@ func (g *Group) folder(c cause.Cause) string {
 
 // Learnable reports whether a baseline can accept the group: it is a confirmed difference of the target, and no crash or hang.
 func (g *Group) Learnable() bool {
-	return g.Reproducible() && g.Noise == 0 && (g.Kind == Divergence || g.Kind == Invariant)
+	return g.Reproducible() && g.Noise == 0 && g.Ruling != outcome.Undecided && (g.Kind == Divergence || g.Kind == Invariant)
 }
 
 // Severity returns the severity of the group's cause.

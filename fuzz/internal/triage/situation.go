@@ -25,6 +25,8 @@ func (j *job) situationOf(f *subject.Failure) confirm.Situation {
 	switch {
 	case j.format.Simulated:
 		s.Input = confirm.Simulation
+	case f.Kind == subject.VirtualOnly:
+		s.Input = confirm.Stalled
 	case j.format.LooseTiming:
 		s.Input = confirm.Schedule
 	}

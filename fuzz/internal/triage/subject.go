@@ -13,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -54,15 +53,6 @@ func resultOf(c cause.Cause, input [sha256.Size]byte, began time.Time) *verdict.
 
 // Conclude is [judge.Conclude] for the packages of the engines, which may not import the judge.
 func Conclude(res *verdict.Result, p outcome.Policy) { judge.Conclude(res, p) }
-
-// WithoutTurns returns the [Investigation].Group of a target that has failed each of some probes for virtual time.
-func WithoutTurns(c cause.Cause, probes int) Group {
-	seen := judge.Sample{Hit: true, Target: judge.Shown{Failure: failure.Invariant(c.Core)}}
-	trial := judge.AsSeen(judge.Observation{Place: c.Core, Class: judge.Fatal, Duty: judge.TakeTurns, Seen: seen})
-	g := Group{Confirmed: probes, Times: probes}
-	g.Rule(trial.Outcome())
-	return g
-}
 
 // addSubject investigates a subject.
 func (t *Triage) addSubject(ctx context.Context, c Candidate) (*Group, error) {

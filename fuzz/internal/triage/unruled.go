@@ -37,19 +37,26 @@ const noEpisode = -1
 // Close submits to the judge the target's failures that no finding covers: those in probes, between episodes and at a server's exit, and those that
 // came up while something else was confirmed or reduced. It also files the faults of the code that slotdiff shares with the bundled node. No call of Add may be running.
 func (t *Triage) Close() error {
-	builds, plan := judge.Builds{Target: t.opts.Target, Kind: t.reference}, t.planFor(confirm.Stray, confirm.Failure)
-	if plan.Reruns == confirm.Both && CanAsk(t.opts.Oracle, t.opts.Target) {
-		builds.Reference = t.opts.Oracle
-	}
 	var errs []error
 	for rows := t.register.Unruled(); rows != nil; rows = t.register.Unruled() { // a trial may bring up more
 		row := rows[0]
 		if t.needsTrial(row) {
-			errs = append(errs, t.saveRow(row, judge.TryRow(t.running, builds, row, plan.Policy(t.opts.Times))))
+			errs = append(errs, t.saveRow(row, t.tryStray(row)))
 		}
 		t.register.Close(row)
 	}
 	return errors.Join(append(errs, t.fileFaults(nil))...)
+}
+
+func (t *Triage) tryStray(row register.Row) judge.Trial {
+	builds, plan := judge.Builds{Target: t.opts.Target, Kind: t.reference}, t.planFor(confirm.Stray, confirm.Failure)
+	if row.Signature == failure.Stall {
+		plan = t.planFor(confirm.Stalled, confirm.Failure)
+	}
+	if plan.Reruns == confirm.Both && CanAsk(t.opts.Oracle, t.opts.Target) {
+		builds.Reference = t.opts.Oracle
+	}
+	return judge.TryRow(t.running, builds, row, plan.Policy(t.opts.Times))
 }
 
 // needsTrial is false for a row that can add nothing to the result. A refusal to start is a failure only if the other of two builds
@@ -68,7 +75,9 @@ func (t *Triage) needsTrial(row register.Row) bool {
 func causeOf(row register.Row) cause.Cause {
 	c := cause.Cause{Kind: Invariant, Core: row.Signature.Key()}
 	switch s := row.Signature; {
-	case s == failure.Hang:
+	case s == failure.Stall:
+		c.Title = "target: it stalls in virtual time"
+	case s.Halts():
 		c.Kind, c.Title = TargetHang, "target: it does not answer"
 	case s.Ended():
 		c.Kind, c.Title = TargetCrash, "target: crash: "+s.Place()
@@ -91,7 +100,7 @@ func (t *Triage) saveRow(row register.Row, trial judge.Trial) error {
 		return nil
 	}
 	found := &Investigation{
-		Group:  Ruled(trial.Tally, judge.Fatal),
+		Group:  Ruled(trial.Tally, trial.Table.Class),
 		Result: &verdict.Result{Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: time.Now()},
 		Files:  []evidence.File{{Name: "target.log", Data: []byte(row.Log)}},
 		Replay: func(string) string { return "" },

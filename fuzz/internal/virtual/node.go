@@ -34,7 +34,7 @@ type Node struct {
 	paused, clockRuns bool
 }
 
-// Start starts a server, and runs the world until it waits for clients. The driver must have passed [Check].
+// Start starts a server, and runs the world until it waits for clients. The driver must have passed [Build.Probe].
 func (w *World) Start(d oracle.Driver, spec oracle.NodeSpec) (*Node, error) {
 	n := w.NewNode()
 	spec.Port = w.NewPort()
@@ -114,7 +114,7 @@ func (n *Node) noteExit(p *process) {
 	select {
 	case <-n.ended:
 	case <-w.ctx.Done():
-	case <-time.After(w.config.TurnLimit): // a wrapper outlives its server
+	case <-time.After(busyFactor * w.config.TurnLimit): // a wrapper outlives its server
 		w.fail(ErrStalled)
 	}
 }

@@ -22,6 +22,7 @@ const afterSave = 2
 // process is a server, or a child that it has forked.
 type process struct {
 	node *Node
+	pid  int
 	// conn carries its turns, and a read from it waits for at most realSlice. eventLoop is a copy of its epoll descriptor, or -1.
 	conn, pidfd, eventLoop int
 
@@ -47,9 +48,9 @@ func (w *World) awaitReadable(fd int) bool {
 	return w.await(func() bool { return isReadable(fd, realSlice) })
 }
 
-// await repeats a wait of one slice until it succeeds. It returns false after the limit of a turn, or when the world ends.
+// await repeats a wait of one slice, which only the machine can prolong, until it succeeds. It returns false at last, or when the world ends.
 func (w *World) await(wait func() bool) bool {
-	for range w.config.TurnLimit / realSlice {
+	for range busyFactor * w.config.TurnLimit / realSlice {
 		if wait() {
 			return true
 		}
@@ -86,6 +87,33 @@ const (
 	reportFields
 )
 
+// clockNoteLength is the length of the message with which a process says, during its turn, that it keeps reading a clock that stands still.
+const clockNoteLength = 1
+
+// awaitReport reads the report with which a process ends its turn. If the process has ended, the length is not that of a report.
+func (w *World) awaitReport(p *process, report []byte) (length int, _ error) {
+	turn, sliceBegan := slowTurn{limit: w.config.TurnLimit}, time.Now()
+	for {
+		length, err := retry(func() (int, error) { return unix.Read(p.conn, report) })
+		switch {
+		case length == clockNoteLength:
+			turn.readClock = turn.last
+		case !errors.Is(err, unix.EAGAIN):
+			return length, nil
+		case w.ctx.Err() != nil:
+			return 0, w.ctx.Err()
+		}
+		if length == clockNoteLength && time.Since(sliceBegan) < realSlice {
+			continue
+		}
+		sliceBegan = time.Now()
+		turn.note(usageOf(p.pid))
+		if stalls, loops := turn.ruling(); stalls {
+			return 0, &StallError{p.node, loops}
+		}
+	}
+}
+
 // giveTurn returns when the process waits again, or has ended.
 func (w *World) giveTurn(p *process) {
 	w.lastTurn, w.unread = p.node, true
@@ -97,14 +125,9 @@ func (w *World) giveTurn(p *process) {
 	}
 	_, _ = unix.Write(p.conn, grant[:]) // it fails if the process has ended, which the read notices
 	var report [8 * reportFields]byte
-	var length int
-	if !w.await(func() bool {
-		var err error
-		length, err = retry(func() (int, error) { return unix.Read(p.conn, report[:]) })
-		return !errors.Is(err, unix.EAGAIN)
-	}) {
-		w.stalled = p.node
-		w.fail(ErrStalled)
+	length, err := w.awaitReport(p, report[:])
+	if err != nil {
+		w.fail(err)
 		return
 	}
 	if length != len(report) {

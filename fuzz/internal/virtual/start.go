@@ -100,11 +100,11 @@ func accepts(ctx context.Context, addr netip.AddrPort) bool {
 	return err == nil
 }
 
-// ErrProxied says that the server which takes turns is not the program that clients connect to.
-var ErrProxied = errors.New("another program stands between it and its clients")
+// errProxied says that the server which takes turns is not the program that clients connect to.
+var errProxied = errors.New("another program stands between it and its clients")
 
-// Unsuited says why the way in which a server is run rules virtual time out, or returns nil. hook is its topology hook, if it has one.
-func Unsuited(ctx context.Context, d oracle.Driver, hook string) error {
+// unsuited says why the way in which a server is run rules virtual time out, or returns nil. hook is its topology hook, if it has one.
+func unsuited(ctx context.Context, d oracle.Driver, hook string) error {
 	switch how := d.Identity().How; {
 	case how == oracle.Bundled:
 		return errors.New("it is a Go program")
@@ -121,8 +121,8 @@ func Unsuited(ctx context.Context, d oracle.Driver, hook string) error {
 // AllocatorThread is the directive for jemalloc's background thread, which bypasses the preload library, and so must be off.
 const AllocatorThread = "jemalloc-bg-thread"
 
-// Check starts a server once, and says why it cannot take turns. It uses a reserved port, because such a server would really open it.
-func Check(ctx context.Context, config Config, d oracle.Driver) error {
+// check starts a server once, and says why it cannot take turns. It uses a reserved port, because such a server would really open it.
+func check(ctx context.Context, config Config, d oracle.Driver) error {
 	w, err := New(ctx, config)
 	if err != nil {
 		return err
@@ -142,7 +142,7 @@ func Check(ctx context.Context, config Config, d oracle.Driver) error {
 	var info []byte
 	conn, err := w.Dial(started.Addr(), func(p []byte) { info = append(info, p...) })
 	if err != nil {
-		return ErrProxied
+		return errProxied
 	}
 	conn.Send([]byte("*2\r\n$4\r\nINFO\r\n$6\r\nserver\r\n"))
 	w.Sleep(0)

@@ -91,6 +91,7 @@ func (p *process) accept(listener int, awaitReadable func(fd int) bool) (err err
 	case isServer && pid != int(peer.Pid):
 		return errors.New("the server runs in another PID namespace")
 	}
+	p.pid = pid
 	if p.pidfd, err = unix.PidfdOpen(pid, 0); err != nil {
 		return fmt.Errorf("pidfd_open, which needs Linux 5.3: %w", err)
 	}

@@ -1,4 +1,5 @@
-// Package virtual runs a cluster of unchanged servers turn by turn, in virtual time. Apart from [Check], it knows nothing of what the clients send.
+// Package virtual runs a cluster of unchanged servers turn by turn, in virtual time. Apart from its probe (probe.go), it knows nothing of what the
+// clients send.
 //
 // Each server preloads the library in the folder preload, which takes over its clock, randomness, sockets, threads and forks.
 //
@@ -33,15 +34,12 @@ var epoch = time.Unix(1_800_000_000, 0)
 // turnsPerMillisecond is how many turns advance the clock by one millisecond. Otherwise servers that keep each other busy would stop the clock.
 const turnsPerMillisecond = 200
 
-// ErrStalled says that a server did not yield in time. It may hang, or wait in a way that the library does not intercept.
-var ErrStalled = errors.New("a server does not end its turn")
-
 // Config describes a world.
 type Config struct {
 	// Library is the result of [Library].
 	Library string
 	Seed    uint64
-	// TurnLimit is how much real time a turn may take.
+	// TurnLimit is how much real time a turn may take on an idle machine.
 	TurnLimit time.Duration
 	// ReadTimeout is how much virtual time a read may take on a connection that was dialed through [World.Context]. If it is zero, each
 	// connection keeps to the timeout and the context with which it was dialed.
@@ -72,8 +70,8 @@ type World struct {
 	tasks   []*task
 	current *task
 	nodes   []*Node
-	// lastTurn is the node that had the last turn, and stalled the one that has not ended it, or nil.
-	lastTurn, stalled *Node
+	// lastTurn is the node that had the last turn.
+	lastTurn *Node
 	// unread is set if a socket of the clients or the links may have become readable.
 	unread bool
 	// ports and starts count the pairs of ports in use, and the starts of servers.
@@ -105,9 +103,6 @@ func (w *World) socketName(name string) *unix.SockaddrUnix {
 
 // Context returns a context in which packages clock and dialer use the world. It ends if the world cannot go on, with a cause such as [ErrStalled].
 func (w *World) Context() context.Context { return w.ctx }
-
-// Stalled returns the node that has not ended its turn, or nil.
-func (w *World) Stalled() *Node { return w.stalled }
 
 // Close ends the tasks, closes the connections, and kills the servers that have not been stopped.
 func (w *World) Close() {

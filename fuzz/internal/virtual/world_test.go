@@ -120,6 +120,22 @@ func TestEndlessTurnStallsAndEndsWithTheWorld(t *testing.T) {
 	}
 }
 
+func TestOnlyALoopIsAHang(t *testing.T) {
+	d := toy(t, "-rdynamic")
+	for request, want := range map[string]bool{"spin": true, "pause": false, "watch": false} {
+		w := must(New(t.Context(), configOf(t, 1)))
+		n := must(w.Start(d, oracle.NodeSpec{Name: "a"}))
+		w.config.TurnLimit = 12 * realSlice
+		send(n, request)
+		w.Sleep(time.Second)
+		err := context.Cause(w.Context())
+		if stall, ok := errors.AsType[*StallError](err); !ok || stall.Node != n || IsHang(err, "") != want {
+			t.Errorf("%s: got %#v", request, err)
+		}
+		w.Close()
+	}
+}
+
 func TestAddressSanitizerStillChecks(t *testing.T) {
 	w := must(New(t.Context(), configOf(t, 1)))
 	defer w.Close()
@@ -135,14 +151,14 @@ func TestAddressSanitizerStillChecks(t *testing.T) {
 
 func TestCheck(t *testing.T) {
 	for flag, want := range map[string]error{"-rdynamic": nil, "-static": errIgnoresLibrary} {
-		if err := Check(t.Context(), configOf(t, 1), toy(t, flag)); !errors.Is(err, want) {
+		if err := check(t.Context(), configOf(t, 1), toy(t, flag)); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", flag, err, want)
 		}
 	}
 }
 
 func TestCheckSaysThatTimersAreReal(t *testing.T) {
-	err := Check(t.Context(), configOf(t, 1), toy(t, "-rdynamic", "-DOWN_CLOCK"))
+	err := check(t.Context(), configOf(t, 1), toy(t, "-rdynamic", "-DOWN_CLOCK"))
 	if err == nil || err.Error() != "its timers are real, because it reads the processor's own clock (ARM CNTVCT)" {
 		t.Errorf("got %v", err)
 	}

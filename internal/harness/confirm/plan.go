@@ -30,6 +30,8 @@ type Plan struct {
 	RechecksMissed bool
 	// OneHitIfLong makes the reruns of a long input end with the first hit, because more would only repeat it. Its reduction gets its own trial.
 	OneHitIfLong bool
+	// RealTimeFirst runs the input once in real time. If a server hangs there, that hang takes the place of the failure.
+	RealTimeFirst bool
 	// RatesInDoubt says that the plan for real time follows, unless the runs show clearly that the failure is new, or that it is old.
 	RatesInDoubt bool
 }

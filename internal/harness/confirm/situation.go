@@ -29,6 +29,7 @@ const (
 	BlockedCommands              // the same behind a blocking command, where the stall shows within a second
 	Trace                        // an input of the swarm, which fixes the timing of its steps
 	Schedule                     // an input of fuzz cluster, which does not fix its timing
+	Stalled                      // a trace or a schedule on which a server has stalled in virtual time without looping
 	Simulation                   // a schedule in the simulator, which is deterministic
 	ChangedAnswer                // a trace to which two builds give different answers under some seeds only
 	Stray                        // the input of a failure that no engine has reported, such as a crash in a probe
@@ -38,7 +39,7 @@ const (
 func (in Input) String() string {
 	return [...]string{
 		NewCase: "new case", Case: "case", RuledCase: "ruled case", Packets: "packets", Commands: "commands", BlockedCommands: "blocked commands",
-		Trace: "trace", Schedule: "schedule", Simulation: "simulation", ChangedAnswer: "changed answer", Stray: "stray",
+		Trace: "trace", Schedule: "schedule", Stalled: "stalled", Simulation: "simulation", ChangedAnswer: "changed answer", Stray: "stray",
 	}[in]
 }
 

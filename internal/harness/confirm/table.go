@@ -80,6 +80,11 @@ var table = []Row{
 	{of(Schedule), otherBuild, virtualTime, failureOrHang, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, RatesInDoubt: true}},
 	{of(Schedule), otherBuild, virtualTime, of(Difference), Plan{Reruns: Both, Test: Rates, Reseeds: true}},
 
+	// A stall may be the library's, and each takes seconds. Only another build can show that the target is to blame.
+	{of(Stalled), notBuild, anyClock, anyClass, Plan{Reruns: Target, Test: OneHit, RealTimeFirst: true}},
+	{of(Stalled), otherBuild, virtualTime, anyClass, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, RealTimeFirst: true, RatesInDoubt: true}},
+	{of(Stalled), otherBuild, realTime, anyClass, Plan{Reruns: Both, Test: Rates, Sights: true}},
+
 	{of(Simulation), anyReference, anyClock, anyClass, Plan{}},
 	{of(ChangedAnswer), anyReference, anyClock, anyClass, Plan{Reruns: Both, Test: Rates, Reseeds: true}},
 

@@ -21,6 +21,9 @@ type Signature string
 // Hang is the signature of every hang. The request that goes unanswered need not be the one that caused it.
 const Hang Signature = "hang"
 
+// Stall is the signature of a server that does not go on in virtual time, and is not known to hang. The library that it preloads may be the cause.
+const Stall = broken + "turns a node stalls in virtual time"
+
 // WritesHang describes the hang of a server that PING does not show.
 const WritesHang = "it answers PING, but no longer a write"
 
@@ -188,6 +191,9 @@ func (s Signature) Ended() bool { return s.is(crashed) }
 
 // OfProcess reports whether a failure shows without any check of a server's data or state.
 func (s Signature) OfProcess() bool { return s.Crashed() || s.Leaks() || s.Refuses() || s == Hang }
+
+// Halts reports whether a server is alive and does not go on. The hangs in fuzz cluster add a cause to [Hang].
+func (s Signature) Halts() bool { return s == Hang || s == Stall || s.is(Hang+": ") }
 
 // vague matches a hang, and a crash without a report.
 var vague = lazyre.New(`^(hang|crash (signal: [a-z ]+|exit status \d+|the server ended))$`)

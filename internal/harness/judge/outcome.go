@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // Duty is the requirement that a failure violates.
@@ -17,14 +18,26 @@ const (
 	KeepUp  Duty = "keep-up" // to perform not much worse than the reference
 	// TakeTurns is to run in virtual time as the reference does. The library that it takes may be to blame for a failure.
 	TakeTurns Duty = "take-turns"
+	// TakeTurnsAlone is the same without another build, so that nothing tells the target's failure from the library's.
+	TakeTurnsAlone Duty = "take-turns-alone"
 	// Released is a requirement that is waived, because the reference has been seen to violate it.
 	Released Duty = "released"
 )
+
+// DutyOfStall returns the duty that a [failure.Stall] violates.
+func DutyOfStall(reference refkind.Kind) Duty {
+	if reference == refkind.OtherBuild {
+		return TakeTurns
+	}
+	return TakeTurnsAlone
+}
 
 // Outcome returns what a failure counts as. It is empty for an unexcused failure of the target, which counts as different if it is confirmed, and
 // as unconfirmed otherwise.
 func (t Trial) Outcome() outcome.Outcome {
 	switch o := t.Table.Observation; {
+	case o.Duty == TakeTurnsAlone && (t.Ruling == Confirmed || t.Ruling == Inherited):
+		return outcome.Undecided
 	case t.Ruling == Inherited:
 		return o.Duty.shared()
 	case o.OfReference && (t.Ruling == Fixed || !t.Table.HasControl):

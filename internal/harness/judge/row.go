@@ -23,6 +23,9 @@ func TryRow(ctx context.Context, b Builds, row register.Row, p Policy) Trial {
 	r, want := register.Of(b.Reference, b.Target), row.Signature
 	o := Observation{Place: row.Input.Name, Class: Fatal, Duty: Survive, Seen: Sample{Target: Shown{Failure: want}}}
 	o.Reduced = b.Kind == refkind.OtherBuild
+	if want == failure.Stall {
+		o.Class, o.Duty = Broken, DutyOfStall(b.Kind)
+	}
 	if hasSameFailure(r.Reference, row) {
 		o.Seen.Reference.Failure = want
 	} else {

@@ -326,8 +326,8 @@ var rules = []Rule{
 	},
 	{
 		Outcome: Undecided, Word: WordNotCompared, Kind: KindNotCompared,
-		Reason:  "a check ran out of time",
-		Meaning: "A checker ran out of time.",
+		Reason:  "a check came to no result",
+		Meaning: "A checker ran out of time, a waiting failure could not be run again, or the target stalls in virtual time only and there is no other build to ask.",
 	},
 	{
 		Outcome: NotPromised, Word: WordNotCompared, Kind: KindNotCompared,

@@ -127,7 +127,7 @@ func (r Register) Unruled() (rows []Row) {
 	var withoutFile []Row
 	for _, at := range slices.Sorted(maps.Values(b.examples)) {
 		switch row := b.rows[at]; {
-		case !row.Signature.OfProcess() || b.covers(row):
+		case !row.Signature.OfProcess() && !row.Signature.Halts() || b.covers(row):
 		case row.Input.Claimed != nil && row.Input.Claimed():
 		case row.Input.File == nil:
 			withoutFile = append(withoutFile, row)

@@ -76,6 +76,7 @@ func extras(p confirm.Plan) string {
 		{p.SharedRunSettles, "a shared run settles"},
 		{p.RechecksMissed, "recheck"},
 		{p.OneHitIfLong, "one hit if long"},
+		{p.RealTimeFirst, "real time first"},
 		{p.RatesInDoubt, "rates in doubt"},
 	} {
 		if extra.isSet {

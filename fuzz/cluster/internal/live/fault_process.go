@@ -39,7 +39,8 @@ func (o *operator) launch(ctx context.Context, m *member, s *Server, inherit str
 	return o.started(ctx, m, n)
 }
 
-// startFailure blames the server only if it exited. A start that takes too long may be the machine's fault.
+// startFailure returns a violation, unless no server was started. A start that takes too long may be the machine's fault, as for any cluster that
+// does not form.
 func startFailure(onFiles bool, err error) error {
 	exit, exited := errors.AsType[*oracle.ExitError](err)
 	switch {
@@ -48,7 +49,10 @@ func startFailure(onFiles bool, err error) error {
 	case exited && onFiles:
 		return record.Violated(record.Restarts, "a node does not start from its files", "%v", exit)
 	}
-	return fmt.Errorf("%w: %w", ErrSetup, err)
+	if failed, ok := errors.AsType[*oracle.StartError](err); exited || ok && failed.OfServer() {
+		return record.Violated(record.Forms, "a node does not start", "%v", err)
+	}
+	return fmt.Errorf("cannot start a node: %w", err)
 }
 
 func crashed(exit *oracle.ExitError) *record.Violation {

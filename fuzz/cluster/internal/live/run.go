@@ -18,9 +18,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
-// ErrSetup says that a node could not be started, for a reason that may be the machine's.
-var ErrSetup = errors.New("cannot start a node")
-
 // RestartStep is the text of the last event of a run.
 const RestartStep = "restart all nodes"
 
@@ -40,23 +37,17 @@ type Options struct {
 	Waivers *Waivers
 }
 
-// Run runs a schedule that [plan.Validate] accepts. If it is for virtual time, [Server.EnableTurns] must have succeeded for the side.
+// Run runs a schedule that [plan.Validate] accepts, once. If it is for virtual time, the side's servers must have had [Server.TakeTurns].
 // The error is ctx's or the harness's own; what the servers do wrong is in the record, which is never nil.
 func Run(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
 	if s.Engine == plan.Virtual {
-		run, err := runVirtual(ctx, s, side, opts)
-		// Only the limits of a start and of a turn are in real time. A server that hangs does so again.
-		if hang := run.Find(&record.Violation{Check: record.Hang, Cause: stopsAnswering}); errors.Is(err, ErrSetup) || hang != nil && opts.Sought == "" {
-			return runVirtual(ctx, s, side, opts)
-		}
-		return run, err
+		return runVirtual(ctx, s, side, opts)
 	}
 	began := time.Now()
 	run, err := runOnce(ctx, s, side, opts, nil)
-	failedToForm := run.Fails(record.Forms) && err == nil
 	// On a busy machine, a start or a handshake can time out.
-	if errors.Is(err, ErrSetup) || failedToForm && (side.Reference || opts.Load.busySince(began)) {
-		run, err = runOnce(ctx, s, side, opts, nil)
+	if onlyUnformed := len(run.Violations) == 1 && run.Fails(record.Forms); onlyUnformed && opts.Load.busySince(began) {
+		run.Starved, run.Awaited, run.Violations = true, run.Violations[0], nil
 	}
 	return run, err
 }

@@ -36,7 +36,7 @@ type Server struct {
 	busRelay, dataRelay bool
 	// exportsSlots is set if it has Valkey's atomic migration, CLUSTER MIGRATESLOTS, in place of Redis's.
 	exportsSlots bool
-	// library is what it preloads in virtual time. It is empty until [Server.EnableTurns] has succeeded.
+	// library is what it preloads in virtual time. [Server.TakeTurns] sets it.
 	library string
 }
 

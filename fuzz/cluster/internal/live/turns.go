@@ -1,68 +1,65 @@
 package live
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// This file finds out whether a server can run in virtual time, and runs a schedule there.
+// This file runs schedules in virtual time, also for the probe of the clock.
 
 // turnLimit is how much real time a server's turn may take on an idle machine. A turn takes microseconds, and a start or a fork milliseconds.
 const turnLimit = 5 * time.Second
 
-// EnableTurns lets the server run schedules in virtual time, or says why it cannot. The episodes report what the probe's servers do wrong.
-func (s *Server) EnableTurns(ctx context.Context) (err error) {
-	if err := virtual.Unsuited(ctx, s.Driver, s.Hook); err != nil {
-		return err
-	}
-	config, d := virtual.Config{TurnLimit: slowdown.Limit(ctx, turnLimit)}, register.Unwatched(s.Driver)
-	if config.Library, err = virtual.Library(ctx); err != nil {
-		return err
-	}
-	if err := virtual.Check(ctx, config, d); err != nil {
-		return err
-	}
+// TakeTurns lets the server run schedules in virtual time, with the library that its probe has returned.
+func (s *Server) TakeTurns(library string) { s.library = library }
+
+// ProbeSchedule returns the input of the probe of the clock, which forms a small cluster.
+func ProbeSchedule() *sim.Schedule {
+	return &sim.Schedule{Setup: sim.Setup{Engine: plan.Virtual, Seed: 1, Nodes: plan.MinShards, Masters: plan.MinShards, Timeout: plan.CalmTimeout, Barrier: 1}}
+}
+
+// Startable returns the server for a probe of the clock that only starts it.
+func (s *Server) Startable(ctx context.Context) *virtual.Build {
 	withoutThread := oracle.NodeSpec{Name: "probe", Directives: [][2]string{{virtual.AllocatorThread, "no"}}}
-	s.refused[virtual.AllocatorThread], s.library = register.TryStart(ctx, s.Driver, withoutThread) != nil, config.Library
-	return nil
+	b := &virtual.Build{Driver: s.Driver, Hook: s.Hook, TurnLimit: slowdown.Limit(ctx, turnLimit)}
+	s.refused[virtual.AllocatorThread] = b.IsUnsuited(ctx) || register.TryStart(ctx, s.Driver, withoutThread) != nil
+	return b
 }
 
-// Repeats forms a small cluster twice in virtual time, and returns an error unless both runs are the same. A crash is no reason to leave virtual
-// time, where the episodes will report it.
-func (s *Server) Repeats(ctx context.Context) error {
-	unwatched := *s
-	unwatched.Driver = register.Unwatched(s.Driver)
-	probe := &sim.Schedule{Setup: sim.Setup{Engine: plan.Virtual, Seed: 1, Nodes: plan.MinShards, Masters: plan.MinShards, Timeout: plan.CalmTimeout, Barrier: 1}}
-	var runs [2]*record.Run
-	err := each(ctx, []int{0, 1}, func(i int) (err error) {
-		runs[i], err = runVirtual(ctx, probe, Side{Old: &unwatched, New: &unwatched}, Options{NoRestart: true})
-		return err
-	})
-	return cmp.Or(err, differences(runs[0], runs[1]))
-}
-
-// differences says why the two runs of a probe rule virtual time out, or returns nil.
-func differences(first, second *record.Run) error {
-	switch {
-	case first.Fails(record.Crash):
-		return nil
-	case !first.Complete && len(first.Violations) > 0:
-		return errors.New("a cluster without faults fails there: " + first.Violations[0].Cause)
-	case first.Traffic != second.Traffic || !bytes.Equal(first.History, second.History):
-		return errors.New("two runs with one seed differ")
+// Probeable returns the server for a probe of the clock that also runs [ProbeSchedule]. report gets a run that has failed, if the probe asks for that.
+func (s *Server) Probeable(ctx context.Context, report func(*record.Run)) *virtual.Build {
+	b := s.Startable(ctx)
+	b.Run = func(ctx context.Context, d oracle.Driver, library string) (string, error) {
+		probed := *s
+		probed.Driver, probed.library = d, library
+		run, err := runVirtual(ctx, ProbeSchedule(), Side{Old: &probed, New: &probed}, Options{NoRestart: true})
+		if err != nil || run.Complete || len(run.Violations) == 0 {
+			return fmt.Sprintf("%d %s", run.Traffic, run.History), err
+		}
+		v := run.Violations[0]
+		if at := slices.IndexFunc(run.Violations, func(v *record.Violation) bool { return v.Check == record.Crash }); at >= 0 {
+			v = run.Violations[at]
+		}
+		failed := &virtual.InputError{Reason: "a cluster without faults fails there: " + v.Cause, Signature: v.Signature(), Logs: map[string]string{}}
+		failed.Report = func() { report(run) }
+		for _, lane := range run.Lanes {
+			failed.Logs[lane.Name] = lane.Log
+		}
+		return "", failed
 	}
-	return nil
+	return b
 }
 
 func runVirtual(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
@@ -77,14 +74,24 @@ func runVirtual(ctx context.Context, s *sim.Schedule, side Side, opts Options) (
 	run.Traffic = w.traffic.Sum64()
 	switch cause := context.Cause(w.Context()); {
 	case ctx.Err() != nil || cause == nil:
-	case w.Stalled() != nil:
-		v := record.Violated(record.Hang, stopsAnswering, "%s does not end its turn", w.memberOf(w.Stalled()).name)
+	case errors.Is(cause, virtual.ErrStalled):
+		v := w.halted(cause, opts.Sought)
 		v.At, v.Steps = run.Took, w.cluster.steps
 		run.Violations, err = append(run.Violations, v), nil
-	case errors.Is(cause, virtual.ErrStalled):
-		err = errors.Join(ErrSetup, cause)
 	default:
 		err = cause
 	}
 	return run, err
+}
+
+// halted returns the violation of a server whose stall has ended the world.
+func (w *virtualWorld) halted(cause error, sought failure.Signature) *record.Violation {
+	name := "a server"
+	if stall, ok := errors.AsType[*virtual.StallError](cause); ok {
+		name = w.memberOf(stall.Node).name
+	}
+	if virtual.IsHang(cause, sought) {
+		return record.Violated(record.Hang, stopsAnswering, "%s does not end its turn", name)
+	}
+	return record.Violated(record.Turns, "a node stalls in virtual time", "%s does not end its turn", name)
 }

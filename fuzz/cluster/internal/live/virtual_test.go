@@ -27,7 +27,7 @@ func serverOf(t *testing.T, d oracle.Driver, inVirtualTime bool) *Server {
 	}
 	s, err := Probe(t.Context(), d, *found, "")
 	if err == nil && inVirtualTime {
-		err = s.EnableTurns(t.Context())
+		s.library, err = s.Startable(t.Context()).Probe(t.Context())
 	}
 	if err != nil {
 		t.Fatal(err)

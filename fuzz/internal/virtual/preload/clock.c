@@ -9,7 +9,8 @@
 #include <unistd.h>
 
 // A server that reads the clock more than FREE_READS times in one turn is waiting for it. Each further read takes READ_MICROS.
-enum { FREE_READS = 100000, READ_MICROS = 100 };
+// Until then, the scheduler is notified after every NOTED_READS.
+enum { FREE_READS = 100000, READ_MICROS = 100, NOTED_READS = 100 };
 
 static micros now, started, skew;
 static int free_reads;
@@ -45,10 +46,10 @@ micros clock_deadline(const struct timespec *until) {
 }
 
 static micros read_clock(void) {
-    if (free_reads > 0)
-        free_reads--;
-    else
+    if (free_reads == 0)
         now += READ_MICROS;
+    else if (--free_reads % NOTED_READS == 0)
+        turn_note_standing_clock();
     return now;
 }
 

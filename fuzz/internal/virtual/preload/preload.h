@@ -68,6 +68,7 @@ uint64_t take_number(const char **text);
 void turn_join(int epoll_fd);
 bool turn_watches(int epoll_fd);
 void turn_note_progress(void);
+void turn_note_standing_clock(void);
 void turn_end(int wakers, micros deadline);
 pid_t turn_fork(void);
 enum save { BEFORE_SAVE = 1, AFTER_SAVE = 2 };

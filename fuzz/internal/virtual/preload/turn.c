@@ -84,6 +84,14 @@ void turn_note_progress(void) {
     report.progressed = true;
 }
 
+// A turn that does not end may be waiting for the clock. This message lets the scheduler tell that from an endless loop.
+void turn_note_standing_clock(void) {
+    int error = errno;
+    if (scheduler >= 0)
+        send(scheduler, "", 1, MSG_NOSIGNAL | MSG_DONTWAIT);
+    errno = error;
+}
+
 // turn_end returns when the next turn begins.
 void turn_end(int wakers, micros deadline) {
     if (scheduler < 0) { // there is nobody else to wait for yet

@@ -86,6 +86,12 @@ static void serve(int fd) {
     } else if (strstr(request, "spin")) {
         for (;;) {
         }
+    } else if (strstr(request, "pause")) { // the library does not know this wait
+        pause();
+    } else if (strstr(request, "watch")) { // it reads the clock too seldom to make it move
+        for (time_t end = time(NULL) + 1; time(NULL) < end;)
+            for (volatile int i = 0; i < 100000; i++) {
+            }
     } else if (strstr(request, "overflow")) { // only the sanitizer's own write sees this
         char *small = calloc(1, 1);
         write(fd, small, (size_t)length);

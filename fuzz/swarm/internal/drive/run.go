@@ -48,7 +48,7 @@ const (
 	Migrates  Check = "migrates"
 	Placement Check = "placement"
 	Durable   Check = "lost-writes"
-	// Turns takes the place of Hang in virtual time, where the preload library may be the cause.
+	// Turns takes the place of Hang in virtual time, where the preload library may be the cause of all but a loop.
 	Turns Check = "turns"
 	// Answers takes two runs, and so is left to package engine.
 	Answers Check = "answers"
@@ -67,6 +67,8 @@ type Violation struct {
 	Located bool
 	// Waited is set if the violation is a timeout: it was detected by waiting for the run's patience.
 	Waited bool
+	// Loops is set for a hang in which a process has kept using the processor. A busy machine does not explain that.
+	Loops bool
 	// OfReference is set if a node of the reference's build has failed in a mixed cluster.
 	OfReference bool
 }
@@ -87,6 +89,8 @@ func (v *Violation) Signature() failure.Signature {
 		return failure.Crash(v.Cause)
 	case Hang:
 		return failure.Hang
+	case Turns:
+		return failure.Stall
 	case Logged:
 		return failure.Logged(v.Cause)
 	}
@@ -122,8 +126,6 @@ type Result struct {
 	Clients []Client
 	// Transcript has no answers unless the options ask for them, and the run was in virtual time.
 	Transcript answers.Transcript
-	// Stalled is the run in virtual time that has failed the check [Turns], if this one has repeated it in real time and did not hang.
-	Stalled *Result
 	// Ran has the watched lines that the run has executed, each with the number of the step in which it first did. Zero stands for the time
 	// before the first step, and a number after the last for the checks.
 	Ran map[int]int
@@ -221,7 +223,7 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 	effort.Defer(ctx)
 	takesTurns := p.Server.TakesTurns() && (t.Reference == nil || p.reference.TakesTurns())
 	if t.Virtual && takesTurns && !NeedsRealTime(t) {
-		return p.runVirtual(ctx, t, o)
+		return runInWorld(ctx, p.Server, p.reference, t, o)
 	}
 	t = t.InRealTime()
 	c, err := p.take(ctx, &t.Setup, o)

@@ -11,7 +11,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
-	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -35,8 +34,6 @@ type Server struct {
 	Unable map[Ability]string
 	// base is the subset of baseDirectives that the server accepts.
 	base [][2]string
-	// hasEventLoop is set if INFO names the back end that Redis's event loop has on Linux.
-	hasEventLoop bool
 	// library is the path of the preload library. It is empty if the server does not run in virtual time.
 	library string
 }
@@ -105,8 +102,6 @@ func (s *Server) probe(ctx context.Context, d oracle.Driver) {
 		defer conn.Close()
 		reply, _ := conn.Do("CLIENT", "UNBLOCK", nobody, "ERROR")
 		s.Unblocks = reply.Kind == resp.Integer
-		reply, _ = conn.Do("INFO", "server")
-		s.hasEventLoop = state.ParseInfo(reply)["multiplexing_api"] == "epoll"
 		s.ReadsInline = readsInline(conn)
 	}
 }

@@ -7,11 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // This file finds out which servers and which traces can run in virtual time.
@@ -34,38 +32,16 @@ func NeedsRealTime(t *trace.Trace) bool {
 	})
 }
 
-// TakesTurns reports whether [Server.EnableTurns] has succeeded.
+// TakesTurns reports whether the server has a library to preload.
 func (s *Server) TakesTurns() bool { return s.library != "" }
 
-// ShouldTakeTurns reports whether a server has Redis's event loop and is run in a way that allows virtual time. err is that of its probe.
-func (s *Server) ShouldTakeTurns(ctx context.Context, err error) bool {
-	return (s.hasEventLoop || s.TakesTurns()) && virtual.Unsuited(ctx, s.Driver, s.Hook) == nil && !errors.Is(err, virtual.ErrProxied)
-}
-
-// EnableTurns lets the server run traces in virtual time, or says why it cannot. Otherwise all of them run in real time. Other probes have started
-// the server without the preload library, so a failure to start with it is not entered in the register.
-func (s *Server) EnableTurns(ctx context.Context) (err error) {
-	if err := virtual.Unsuited(ctx, s.Driver, s.Hook); err != nil {
-		return err
-	}
-	config := s.virtualConfig(ctx, 0, Patience)
-	if config.Library, err = virtual.Library(ctx); err != nil {
-		return err
-	}
-	if err := virtual.Check(ctx, config, register.Unwatched(s.Driver)); err != nil {
-		return err
-	}
-	s.library = config.Library
-	return nil
-}
-
-// DisableTurns undoes [Server.EnableTurns].
-func (s *Server) DisableTurns() { s.library = "" }
+// TakeTurns lets the server run traces in virtual time, with the library that its probe has returned. Otherwise all of them run in real time.
+func (s *Server) TakeTurns(library string) { s.library = library }
 
 //go:embed probe.trace
 var probeTrace string
 
-// ProbeTrace returns the trace of [Server.Repeats].
+// ProbeTrace returns the input of the probe of the clock.
 func ProbeTrace() *trace.Trace {
 	t, err := trace.Parse("probe.trace", probeTrace)
 	if err != nil {
@@ -74,35 +50,34 @@ func ProbeTrace() *trace.Trace {
 	return t
 }
 
-// ProbeError says that the probe's trace has failed a check.
-type ProbeError struct{ *Result }
+// Startable returns the server for a probe of the clock that only starts it.
+func (s *Server) Startable(ctx context.Context) *virtual.Build {
+	return &virtual.Build{Driver: s.Driver, Hook: s.Hook, TurnLimit: s.virtualConfig(ctx, 0, Patience).TurnLimit}
+}
 
-func (e ProbeError) Error() string { return "a simple trace fails there: " + e.Violations[0].Cause }
-
-// Repeats runs a trace twice in virtual time, and returns an error unless both runs complete with the same replies. The preload library may be to
-// blame for a [ProbeError], so it is for the caller to enter it in the register.
-func (s *Server) Repeats(ctx context.Context) error {
-	unwatched := *s
-	unwatched.Driver = register.Unwatched(s.Driver)
-	var runs [2]*Result
-	var both errgroup.Group
-	for i := range runs {
-		both.Go(func() (err error) {
-			runs[i], err = runInWorld(ctx, &unwatched, nil, ProbeTrace(), Options{Transcribe: true})
-			switch {
-			case err != nil || runs[i].Complete:
-				return err
-			case runs[i].Violations == nil:
-				return errors.New("a simple trace ends early there")
-			}
-			return ProbeError{runs[i]}
-		})
+// Probeable returns the server for a probe of the clock that also runs [ProbeTrace]. report gets a run that has failed, if the probe asks for that.
+func (s *Server) Probeable(ctx context.Context, report func(*Result)) *virtual.Build {
+	b := s.Startable(ctx)
+	b.Run = func(ctx context.Context, d oracle.Driver, library string) (string, error) {
+		probed := *s
+		probed.Driver, probed.library = d, library
+		res, err := runInWorld(ctx, &probed, nil, ProbeTrace(), Options{Transcribe: true})
+		switch {
+		case err != nil || res.Complete:
+			return res.Transcript.Text(), err
+		case res.Violations == nil:
+			return "", errors.New("a simple trace ends early there")
+		}
+		v := res.Violations[0]
+		if at := slices.IndexFunc(res.Violations, func(v *Violation) bool { return v.Check == Crash || v.Signature().Halts() }); at >= 0 {
+			v = res.Violations[at]
+		}
+		failed := &virtual.InputError{Reason: "a simple trace fails there: " + v.Cause, Signature: v.Signature(), Logs: map[string]string{}}
+		failed.Report = func() { report(res) }
+		for role, log := range res.Logs {
+			failed.Logs[string(role)] = log
+		}
+		return "", failed
 	}
-	if err := both.Wait(); err != nil {
-		return err
-	}
-	if runs[0].Transcript.Diff(&runs[1].Transcript) != "" {
-		return errors.New("two runs with one seed get different replies")
-	}
-	return nil
+	return b
 }

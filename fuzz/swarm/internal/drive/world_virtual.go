@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -55,28 +55,29 @@ func (s *Server) virtualConfig(ctx context.Context, seed uint64, patience time.D
 	return virtual.Config{Library: s.library, Seed: seed, TurnLimit: limit, ReadTimeout: Patience}
 }
 
-// runVirtual runs a trace on new servers in virtual time. A trace that stalls there is repeated in real time, unless the stall is what is sought.
-func (p *Pool) runVirtual(ctx context.Context, t *trace.Trace, o Options) (*Result, error) {
-	inVirtual, err := runInWorld(ctx, p.Server, p.reference, t, o)
-	if !inVirtual.Breaks(Turns) || o.Only == Turns || err != nil {
-		return inVirtual, err
-	}
-	o.Fresh, o.Queued = true, false
-	res, err := p.Run(ctx, t.InRealTime(), o)
-	if !res.Breaks(Hang) {
-		res.Complete, res.Stalled = false, inVirtual
-		res.Facts.Add(outcome.Undecided, 1)
-	}
-	return res, err
-}
-
 // Breaks reports whether the run has a violation of a check.
 func (r *Result) Breaks(check Check) bool {
 	return slices.ContainsFunc(r.Violations, func(v *Violation) bool { return v.Check == check })
 }
 
-func stall(detail string) *Violation {
-	return &Violation{Check: Turns, Cause: "a node stalls in virtual time", Detail: detail, Waited: true}
+// halted returns the violation of a server that has stopped in virtual time. err is the cause with which the world has ended, or a timeout in it.
+func (c *cluster) halted(err error, o Options) *Violation {
+	var sought failure.Signature
+	if o.Patience == 0 { // a reduction must not slip from one to the other
+		sought = (&Violation{Check: o.Only}).Signature()
+	}
+	v := &Violation{Check: Turns, Cause: "a node stalls in virtual time", Detail: err.Error(), Waited: true}
+	if !virtual.IsHang(err, sought) {
+		return v
+	}
+	v.Check, v.Cause = Hang, "a node does not answer"
+	if stall, ok := errors.AsType[*virtual.StallError](err); ok {
+		if at := slices.IndexFunc(c.nodes, func(n *node) bool { return n.control == stall.Node }); at >= 0 {
+			v = c.nodes[at].violated(Hang, v.Cause, "%s does not end its turn", c.nodes[at].role)
+		}
+		v.Waited, v.Loops = true, stall.Loops
+	}
+	return v
 }
 
 func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Options) (_ *Result, failed error) {
@@ -117,14 +118,14 @@ func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Opt
 	if cause := context.Cause(w.Context()); cause != nil {
 		err, res.Stepped, res.Complete = cause, false, false
 	}
-	if errors.Is(err, virtual.ErrStalled) {
-		err = stall(virtual.ErrStalled.Error())
-	}
-	err = c.conclude(res, err)
 	for i, v := range res.Violations {
 		if v.Check == Hang {
-			res.Violations[i] = stall(v.Error())
+			res.Violations[i] = c.halted(v, o)
 		}
 	}
+	if v, ok := errors.AsType[*Violation](err); ok && v.Check == Hang || errors.Is(err, virtual.ErrStalled) {
+		err = c.halted(err, o)
+	}
+	err = c.conclude(res, err)
 	return res, errors.Join(err, c.stop())
 }

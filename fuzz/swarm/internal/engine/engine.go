@@ -80,7 +80,7 @@ type Engine struct {
 	// servers limits the servers of reruns if SharesMachine is set.
 	servers *semaphore.Weighted
 	// probed has what the probe of the clock has found, until an episode reports it.
-	probed atomic.Pointer[[]triage.Candidate]
+	probed triage.Pending
 	// running and ran count episodes, and pending the violations that triage has yet to finish with.
 	running, ran, pending atomic.Int32
 }
@@ -195,14 +195,7 @@ func (e *Engine) aimedEpisode(ctx context.Context, seed uint64, a aim, ran func(
 	if a.clue != nil {
 		stats.Remarks = append(stats.Remarks, probes.Aimed)
 	}
-	if probed := e.probed.Swap(nil); probed != nil {
-		found = *probed
-	}
-	if err == nil && res.Stalled != nil {
-		var stalls []triage.Candidate
-		stalls, err = e.candidatesOfStall(ctx, res.Stalled)
-		found = append(found, stalls...)
-	}
+	found = e.probed.Take()
 	var reference *drive.Result
 	if err == nil {
 		reference, err = e.runReference(ctx, res, o)

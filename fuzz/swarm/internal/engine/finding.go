@@ -42,7 +42,7 @@ func kindOf(v *drive.Violation) subject.Kind {
 	switch {
 	case v.Check == drive.Turns:
 		return subject.VirtualOnly
-	case v.Fatal() && v.Waited:
+	case v.Fatal() && v.Waited && !v.Loops:
 		return subject.Stall
 	case v.Fatal():
 		return subject.Fatal
@@ -103,7 +103,10 @@ func (f finding) Files(ctx context.Context, p subject.Proof) (files []evidence.F
 		slices.Reverse(files)
 	}
 	files = append(files, evidence.File{Name: "original" + trace.Ext, Data: p.Original.Input.Text()})
-	return append(files, logFiles(f.Logs)...)
+	for role, log := range f.Logs {
+		files = append(files, evidence.File{Name: "target-" + string(role) + ".log", Data: []byte(log)})
+	}
+	return files
 }
 
 // Alternatives returns up to two variants: the trace with I/O threads forced awake, and the trace preceded by the earlier episodes of its cluster. A

@@ -9,28 +9,31 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 var stalls = &drive.Violation{Check: drive.Turns, Cause: "a node stalls in virtual time", Waited: true}
 
-// stalling is a build that has the violation of its model in virtual time only, and reports it as a [drive.Pool] does.
-type stalling struct{ model }
+// stalling is a build that has the violation of its model in virtual time, and that of inRealTime otherwise.
+type stalling struct{ model, inRealTime model }
 
 func (s *stalling) Run(ctx context.Context, t *trace.Trace, o drive.Options) (*drive.Result, error) {
 	if !t.Virtual {
-		return model(sound).Run(ctx, t, o)
+		return s.inRealTime.Run(ctx, t, o)
 	}
 	res, err := s.model.Run(ctx, t, o)
-	if res.Complete = res.Violations == nil; res.Complete || o.Only == drive.Turns {
-		return res, err
-	}
-	return &drive.Result{Trace: t.InRealTime(), Replies: len(t.Steps), Stalled: res}, err
+	res.Complete = res.Violations == nil
+	return res, err
 }
+
+func (*stalling) Late() []*drive.Result { return nil }
+
+func (*stalling) Close() error { return nil }
 
 func stallingEngine(reference, target model, twoBuilds bool) *Engine {
 	e := engineOf(sound, sound, twoBuilds)
-	e.reference, e.target, e.menu.Clocks = &stalling{reference}, &stalling{target}, draw.OnlyVirtual
+	e.reference, e.target, e.menu.Clocks = &stalling{reference, sound}, &stalling{target, sound}, draw.OnlyVirtual
 	return e
 }
 
@@ -40,21 +43,46 @@ func TestWhoseStallCounts(t *testing.T) {
 		reference, target model
 		twoBuilds         bool
 		exit              int
+		counted           outcome.Outcome
 	}{
-		"only the target's":           {sound, onZADD, true, 2},
-		"beside one of both builds":   {onZADD, either(onZADD, failsOn(stalls, "HSET")), true, 2},
-		"one of both builds":          {onZADD, onZADD, true, 0},
-		"only the reference's":        {onZADD, sound, true, 0},
-		"one that does not repeat":    {sound, oneIn(1000, onZADD), true, 0},
-		"one without the other build": {sound, onZADD, false, 0},
+		"only the target's":           {sound, onZADD, true, 2, outcome.VirtualOnly},
+		"beside one of both builds":   {onZADD, either(onZADD, failsOn(stalls, "HSET")), true, 2, outcome.VirtualOnly},
+		"one of both builds":          {onZADD, onZADD, true, 0, outcome.Inherited},
+		"only the reference's":        {onZADD, sound, true, 0, outcome.Equal},
+		"one that does not repeat":    {sound, oneIn(1000, onZADD), true, 0, outcome.Sighted},
+		"one without the other build": {sound, onZADD, false, 0, outcome.Undecided},
+		"that, if it does not repeat": {sound, oneIn(1000, onZADD), false, 2, outcome.Unconfirmed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			sum := runCampaign(t, stallingEngine(row.reference, row.target, row.twoBuilds), false, fewEpisodes)
-			if sum.ExitCode != row.exit || sum.Outcomes.Has(outcome.VirtualOnly) != (row.exit == 2) {
-				t.Errorf("want exit code %d, got %d: %v", row.exit, sum.ExitCode, sum.Outcomes.Steps)
+			if sum.ExitCode != row.exit || !sum.Outcomes.Has(row.counted) || sum.Outcomes.Has(outcome.VirtualOnly) != (row.counted == outcome.VirtualOnly) {
+				t.Errorf("want exit code %d and %s, got %d: %v", row.exit, row.counted, sum.ExitCode, sum.Outcomes.Steps)
 			}
 		})
+	}
+}
+
+// A stall passes without the other build, but its trace is kept, and it is no bug.
+func TestStallWithoutAReferenceKeepsItsTrace(t *testing.T) {
+	t.Parallel()
+	e := stallingEngine(sound, failsOn(stalls, "ZADD"), false)
+	e.reference = nil
+	sum := nightOf(t, t.TempDir(), 1, e, inVirtualTime(traceOf("ZADD k 1 a")))
+	wantNight(t, sum, "0 new, 0 fixed, 0 open", 0)
+	if saved, err := trace.Read(sum.Findings[0].Path); err != nil || !saved.Steps[0].Is("ZADD") || sum.Findings[0].Outcome() != outcome.Undecided {
+		t.Errorf("%+v, %v", sum.Findings[0], err)
+	}
+}
+
+func TestHangInRealTimeTakesThePlaceOfAStall(t *testing.T) {
+	t.Parallel()
+	e := engineOf(nil, sound, false)
+	e.target = &stalling{failsOn(stalls, "ZADD"), failsOn(&drive.Violation{Check: drive.Hang, Cause: "a node does not answer", Waited: true}, "ZADD")}
+	sum := nightOf(t, t.TempDir(), 1, e, inVirtualTime(traceOf("ZADD k 1 a")))
+	wantNight(t, sum, "1 new, 0 fixed, 0 open", 1)
+	if len(sum.Findings) != 1 || sum.Findings[0].Signature != failure.Hang {
+		t.Errorf("%+v", sum.Findings)
 	}
 }
 

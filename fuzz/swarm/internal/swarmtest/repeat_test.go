@@ -16,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -33,9 +32,11 @@ var references = map[string]string{"redis": "8.6", "valkey": "9"}
 func virtualPool(t testing.TB, d oracle.Driver) *drive.Pool {
 	t.Helper()
 	p := poolOf(t, drive.NewServer(vocabulary.ForSwarm(t.Context(), d)[0]), nil)
-	if err := p.Server.EnableTurns(t.Context()); err != nil {
+	library, err := p.Server.Startable(t.Context()).Probe(t.Context())
+	if err != nil {
 		t.Fatal(err)
 	}
+	p.Server.TakeTurns(library)
 	return p
 }
 
@@ -69,23 +70,16 @@ func TestDrawnTracesRepeat(t *testing.T) {
 	}
 }
 
-// A server that sleeps for an hour hangs on both clocks. A script that seldom reads the clock it waits for only keeps its turn.
-// It needs a tenth of a processor second in real time, and has the limit that the product gives any server.
-func TestOnlyRealTimeShowsAHang(t *testing.T) {
+// Neither a server that sleeps for an hour is known to hang, nor a script that keeps its turn because it seldom reads the clock that it waits for.
+// Triage asks real time about both.
+func TestWaitingForTheClockIsOnlyAStall(t *testing.T) {
 	t.Parallel()
 	p := virtualPool(t, oracletest.Redis(t))
 	steps := []string{"DEBUG SLEEP 3600", `EVAL "local t = os.clock() repeat for i = 1, 3e6 do end until os.clock() > t + 0.1" 0`}
 	judge.Repeat(t.Context(), len(steps), len(steps), func(i int) bool {
 		res, err := p.Run(t.Context(), parse(t, lone+"clock virtual seed 1\nmaster/c do "+steps[i]), drive.Options{})
-		hangs, uncompared := res.Find(failure.Hang) != nil, res.Facts[outcome.Undecided] > 0
-		if err != nil || res.Trace.Virtual || res.Complete || hangs != (i == 0) || hangs == uncompared {
-			t.Errorf("%s: %v, %v, %v", steps[i], res.Violations, res.Facts, err)
-		}
-		if kept := res.Stalled != nil && res.Stalled.Trace.Virtual && res.Stalled.Breaks(drive.Turns); kept == hangs {
-			t.Errorf("%s: want the run in virtual time only if real time shows no hang, got %+v", steps[i], res.Stalled)
-		}
-		if res.Transcript.Reached != 0 {
-			t.Errorf("%s: a run in real time has steps to compare", steps[i])
+		if err != nil || !res.Trace.Virtual || res.Complete || len(res.Violations) != 1 || res.Find(failure.Stall) == nil {
+			t.Errorf("%s: %v, %v", steps[i], res.Violations, err)
 		}
 		return true
 	})

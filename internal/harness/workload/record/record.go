@@ -18,6 +18,7 @@ const (
 	Crash        Check = "crash"
 	Logged       Check = "logged"
 	Hang         Check = "hang"
+	Turns        Check = "turns"
 	Forms        Check = "forms"
 	EpochsRise   Check = "epochs-rise"
 	Votes        Check = "votes"
@@ -95,8 +96,13 @@ func (v *Violation) In(r *Round) *Violation {
 // Key identifies the fault.
 func (v *Violation) Key() string { return string(v.Check) + ": " + v.Cause }
 
-// Signature is equal for violations that are the same. The key will do for all but a crash, because a check words its cause without values.
-func (v *Violation) Signature() failure.Signature { return cmp.Or(v.Crash, failure.Signature(v.Key())) }
+// Signature is equal for violations that are the same. The key will do for most, because a check words its cause without values.
+func (v *Violation) Signature() failure.Signature {
+	if v.Check == Turns {
+		return failure.Stall
+	}
+	return cmp.Or(v.Crash, failure.Signature(v.Key()))
+}
 
 func (v *Violation) Error() string { return v.Key() + " (" + v.Detail + ")" }
 

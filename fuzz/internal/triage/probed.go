@@ -1,0 +1,93 @@
+package triage
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+)
+
+// This file turns what the probe of the clock has found into candidates.
+
+// Pending keeps the candidates from before an engine's first episode, until an episode reports them. It is safe for concurrent use.
+type Pending struct {
+	mu    sync.Mutex
+	found []Candidate
+}
+
+// Add keeps some candidates.
+func (p *Pending) Add(found ...Candidate) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.found = append(p.found, found...)
+}
+
+// Take returns each candidate once.
+func (p *Pending) Take() (found []Candidate) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	found, p.found = p.found, nil
+	return found
+}
+
+// ProbeInput is the input with which an engine has probed the clock.
+type ProbeInput struct {
+	Engine subject.Engine
+	// Fuzzer is the name of the engine, and File that of a finding's input.
+	Fuzzer, File string
+	Text         []byte
+	Steps        int
+}
+
+// AddProbe keeps a candidate for a target that is to blame for the result of a probe, or that has stalled on its input.
+func (p *Pending) AddProbe(got virtual.Probed, in ProbeInput) {
+	t := &turnless{ProbeInput: in, why: got.Target, duty: judge.TakeTurns, began: time.Now()}
+	if !got.Blamed {
+		t.duty = judge.TakeTurnsAlone
+	}
+	if failed, ok := errors.AsType[*virtual.InputError](got.Target); got.Blamed || ok && failed.Signature.Halts() {
+		p.Add(Candidate{Subject: t})
+	}
+}
+
+// turnless is a [Subject]: a target that has failed every round of the probe of the clock.
+type turnless struct {
+	ProbeInput
+	why   error
+	duty  judge.Duty
+	began time.Time
+}
+
+// Cause has the reason, so that a baseline which accepts one does not accept a crash.
+func (t *turnless) Cause() cause.Cause {
+	const cannot = clock.CannotTakeTurns
+	why := safetext.Line(t.why.Error())
+	return cause.Cause{Kind: cause.Invariant, Core: t.Fuzzer + " turns: " + cannot + safetext.Fold(why), Title: cannot + why}
+}
+
+func (t *turnless) Investigate(context.Context, context.Context, int) (*Investigation, error) {
+	c := t.Cause()
+	seen := judge.Sample{Hit: true, Target: judge.Shown{Failure: failure.Invariant(c.Core)}}
+	g := Group{Confirmed: virtual.ProbeRounds, Times: virtual.ProbeRounds, Steps: t.Steps}
+	g.Rule(judge.AsSeen(judge.Observation{Place: c.Core, Class: judge.Fatal, Duty: t.duty, Seen: seen}).Outcome())
+	text := slices.Concat([]byte("# "+c.Title+"\n"), t.Text)
+	files := []evidence.File{{Name: t.File, Data: text}}
+	if failed, ok := errors.AsType[*virtual.InputError](t.why); ok {
+		for _, node := range slices.Sorted(maps.Keys(failed.Logs)) {
+			files = append(files, evidence.File{Name: "target-" + node + ".log", Data: []byte(failed.Logs[node])})
+		}
+	}
+	return &Investigation{Group: g, Result: ResultOf(t, sha256.Sum256(text), t.began), Files: files, Replay: t.Engine.Format().Replay}, nil
+}

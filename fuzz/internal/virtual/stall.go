@@ -1,0 +1,105 @@
+package virtual
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+)
+
+// This file has the rule for a turn that does not end. All fuzzers follow it.
+
+// ErrStalled says that a server did not yield in time. It may hang, or wait in a way that the library does not intercept.
+var ErrStalled = errors.New("a server does not end its turn")
+
+// StallError is [ErrStalled] for a known node.
+type StallError struct {
+	Node *Node
+	// Loops is set if the process has used the processor all that time, and was not waiting for the clock.
+	Loops bool
+}
+
+func (e *StallError) Error() string { return ErrStalled.Error() }
+
+func (e *StallError) Unwrap() error { return ErrStalled }
+
+// IsHang reports whether a server that has stopped with err is known to hang. That holds for a loop, which neither the machine nor the library
+// explains. Anything else is a [failure.Stall]. A run that seeks one of the two takes the other for it, because a saved input may have either name.
+func IsHang(err error, sought failure.Signature) bool {
+	if sought.Halts() {
+		return sought != failure.Stall
+	}
+	stall, ok := errors.AsType[*StallError](err)
+	return ok && stall.Loops
+}
+
+// busyFactor is how many times its limit a wait may take while the machine holds it up.
+const busyFactor = 12
+
+// slowTurn follows a turn that has outlasted a slice of real time.
+type slowTurn struct {
+	limit time.Duration
+	// took is the time of its slices, and asleep of those in which the process has waited for neither a processor nor the disk.
+	took, asleep time.Duration
+	// first and last are the processor time of the process at the end of the first slice and of the latest.
+	first, last time.Duration
+	// readClock is the value of last when the process was last known to read a clock that stands still.
+	readClock time.Duration
+}
+
+// note adds a slice, at whose end the process was in some state.
+func (t *slowTurn) note(u usage) {
+	if t.took == 0 {
+		t.first, t.readClock = u.used, u.used
+	}
+	t.took, t.last = t.took+realSlice, u.used
+	if !u.heldUp {
+		t.asleep += realSlice
+	}
+}
+
+// ruling says whether the turn is given up. The time that a process waits for the machine does not count, so the load does not change the ruling.
+func (t *slowTurn) ruling() (stalls, loops bool) {
+	used := t.last - t.first
+	if t.took >= t.limit && used >= t.limit/2 {
+		waitsForClock := t.last-t.readClock < used/2
+		return true, !waitsForClock
+	}
+	return t.asleep >= t.limit || t.took >= busyFactor*t.limit, false
+}
+
+// usage is what a process takes from the machine.
+type usage struct {
+	// used is the processor time of all its threads.
+	used time.Duration
+	// heldUp is set if one of them runs, or waits for a processor or the disk.
+	heldUp bool
+}
+
+// usageOf is zero for a process that /proc does not show.
+func usageOf(pid int) (u usage) {
+	// These count the fields of a stat file after the name. Its times are in ticks, whose length is the same on all architectures.
+	const (
+		state, userTime, systemTime = 0, 11, 12
+		tick                        = 10 * time.Millisecond
+	)
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid)) // the pattern is valid
+	for _, file := range threads {
+		text, _ := os.ReadFile(file) // the thread may have ended
+		fields := bytes.Fields(text[bytes.LastIndexByte(text, ')')+1:])
+		if len(fields) <= systemTime {
+			continue
+		}
+		u.heldUp = u.heldUp || bytes.ContainsAny(fields[state], "RD")
+		for _, field := range fields[userTime : systemTime+1] {
+			ticks, _ := strconv.Atoi(string(field)) // the kernel writes a number
+			u.used += time.Duration(ticks) * tick
+		}
+	}
+	return u
+}
