@@ -115,6 +115,7 @@ func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (failed 
 		if fresh {
 			return nil, fmt.Errorf("%w: %w", errNoHandshake, err)
 		}
+		ln.facts.Add(outcomes.AfterReset, 1)
 		return ln.run(ctx, e, true)
 	}
 	if ln.drifted(e.Met) {

@@ -3,8 +3,9 @@ package campaign
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
-	"sync"
+	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
@@ -45,16 +46,16 @@ func (r *runner) review(p phases) {
 		return
 	}
 	budget := cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
-	replayed := make(chan struct{})
+	replayed, retried := make(chan struct{}), make(chan struct{})
+	r.triaging.Go(func() {
+		defer close(retried)
+		r.retryUnclear(p)
+	})
 	r.triaging.Go(func() {
 		replaying, cancel := context.WithTimeout(p.search, max(minReview, cmp.Or(r.opts.Duration/reviewShare, never)))
 		defer cancel()
-		var retried sync.WaitGroup
-		retried.Go(func() {
-			triage.RetryUnclear(replaying, r.tri, func(c triage.Candidate, filed func()) { r.resubmit(p, c, filed) })
-		})
 		bugs.Review(replaying, replayer)
-		retried.Wait()
+		<-retried
 		close(replayed)
 		reducing, cancel := context.WithTimeout(p.allSearches, cmp.Or(r.opts.Duration/reduceShare, budget))
 		defer cancel()
@@ -70,15 +71,42 @@ func (r *runner) review(p phases) {
 	}
 }
 
-// resubmit queues a failure that an earlier campaign has left unconfirmed.
-func (r *runner) resubmit(p phases, c triage.Candidate, filed func()) {
-	r.source.Submit(p.confirming, p.allSearches, c, func(_ bool, err error) {
-		if err != nil {
-			r.fail(err)
-			return
-		}
-		filed()
-	})
+// retryUnclear runs the failures that earlier campaigns have left unconfirmed, and queues those that show again.
+func (r *runner) retryUnclear(p phases) {
+	count := func(ruled outcome.Tally) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.state.Totals.Ruled.Merge(ruled)
+	}
+	count(triage.RetryUnclear(p.allSearches, r.tri, &r.entries, func(c triage.Candidate, filed func()) {
+		r.source.Submit(p.confirming, p.allSearches, c, func(known bool, err error) {
+			if err != nil {
+				r.fail(err)
+				return
+			}
+			if known {
+				count(outcome.Tally{outcome.Duplicate: 1})
+			}
+			filed()
+		})
+	}))
+}
+
+// stillOpen says which waiting failures the campaign has left without an outcome, or is empty. The name of a folder says where a server has failed,
+// so a public result only counts them.
+func (r *runner) stillOpen() string {
+	const text = "the time ran out before a waiting failure was run again: "
+	var names []string
+	for _, e := range r.entries.StillOpen() {
+		names = append(names, e.Input)
+	}
+	switch {
+	case names == nil:
+		return ""
+	case evidence.OmitsShipped() || evidence.HidesShipped(false):
+		names = []string{fmt.Sprint(len(names), " in all")}
+	}
+	return text + strings.Join(names, ", ") + "; use a longer --max-time"
 }
 
 // reproduced returns the page of the bug that the target has shown just before the campaign replayed its input, unless a finding already fails

@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -37,6 +38,8 @@ type runner struct {
 	// source is the engine's end of the triage queue, and triaging tracks the work that is not in that queue yet.
 	source   *triage.Source
 	triaging sync.WaitGroup
+	// entries has the waiting failures that have no outcome yet.
+	entries register.Entries
 	// target is the identity of the target.
 	target oracle.Identity
 	// decided is canceled by the first confirmed finding against the target, and completed by the first episode that has a result.

@@ -44,7 +44,7 @@ type Summary struct {
 	// Build identifies the target's executable. A stored summary may have none.
 	Build       string          `json:"target_build,omitempty"`
 	Pipeline    string          `json:"pipeline,omitempty"` // see evidence.Pipeline
-	Error       string          `json:"error,omitempty"`    // what ended the campaign or kept it from starting
+	Error       string          `json:"error,omitempty"`    // what ended the campaign, kept it from starting, or is left open
 	Unsuited    bool            `json:"unsuited,omitempty"` // the error is only that the fuzzer cannot test such a server
 	TookMS      int64           `json:"took_ms"`
 	Lives       int             `json:"lives"`
@@ -121,6 +121,8 @@ func (r *runner) summary(interrupted bool) *Summary {
 	if r.failed != nil {
 		s.Error = r.failed.Error()
 		_, s.Unsuited = errors.AsType[UnsuitedError](r.failed)
+	} else if !interrupted {
+		s.Error = r.stillOpen()
 	}
 	slices.SortStableFunc(s.Findings, bySeverity)
 	for _, g := range s.Findings {

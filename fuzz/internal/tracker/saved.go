@@ -54,14 +54,24 @@ func OfText(text []byte) *Bug {
 // findingFile is the record in the folder of a finding.
 const findingFile = "finding.json"
 
+// finding is the part of a finding.json that a bug needs.
+type finding struct {
+	Cause     string            `json:"cause"`
+	Signature failure.Signature `json:"signature"`
+	ID        string            `json:"bug_id"`
+	Hits      int               `json:"confirmed"`
+	Runs      int               `json:"times"`
+}
+
+func readFindingIn(dir string) (f finding, ok bool) {
+	text, err := readText(filepath.Join(dir, findingFile))
+	ok = err == nil && json.Unmarshal(text, &f) == nil
+	return f, ok
+}
+
 // readFinding adds the details from dir's finding.json. It ignores a file that cannot be read.
 func (b *Bug) readFinding(dir string) {
-	var f struct {
-		Cause     string            `json:"cause"`
-		Signature failure.Signature `json:"signature"`
-		ID        string            `json:"bug_id"`
-	}
-	if text, err := readText(filepath.Join(dir, findingFile)); err == nil && json.Unmarshal(text, &f) == nil {
+	if f, ok := readFindingIn(dir); ok {
 		b.ID, b.Cause, b.Signature = f.ID, strings.Replace(f.Cause, " unconfirmed ", " ", 1), cmp.Or(b.Signature, f.Signature)
 	}
 }

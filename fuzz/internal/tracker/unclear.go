@@ -2,11 +2,15 @@ package tracker
 
 import (
 	"cmp"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 // This file keeps the failures that reruns did not confirm. They are no bugs, and excuse nothing. Each waits for the next campaign, which
@@ -17,6 +21,8 @@ const (
 	unclearDir = ".unclear"
 	// triedFile, in such a folder, names the build on which it was tried again. It then waits no longer.
 	triedFile = "tried.txt"
+	// passesFile has the number of runs in which the failure has stayed away, if a campaign had no time for all of them.
+	passesFile = "passes.txt"
 )
 
 // UnclearDir returns where the collection keeps unconfirmed failures. It is empty if n is nil, or does not name its collection.
@@ -51,8 +57,24 @@ func (c *Collection) KeepUnclear(run, folder string) error {
 
 // Unclear is an unconfirmed failure of an earlier campaign.
 type Unclear struct {
+	// Bug has the counts of the trial that did not confirm it, and as Passes the runs since then.
 	*Bug
-	folder string
+	Folder string
+}
+
+func readUnclear(file string) (Unclear, error) {
+	b, err := ReadFile(file)
+	if err != nil {
+		return Unclear{}, err
+	}
+	folder := filepath.Dir(file)
+	trial, _ := readFindingIn(folder)                        // without it, the evidence begins anew
+	passes, _ := readText(filepath.Join(folder, passesFile)) // most folders have none
+	b.Hits, b.Runs = trial.Hits, trial.Runs
+	if n, err := strconv.Atoi(strings.TrimSpace(string(passes))); err == nil && n > 0 {
+		b.Passes = n
+	}
+	return Unclear{b, folder}, nil
 }
 
 // ClaimUnclear returns the waiting failures that a replayer can run. It returns each only once.
@@ -64,12 +86,12 @@ func (c *Collection) ClaimUnclear(replayer Replayer) (due []Unclear) {
 		if file == "" || slices.Contains(c.claimedUnclear, folder) {
 			continue
 		}
-		b, err := ReadFile(file)
+		u, err := readUnclear(file)
 		switch {
 		case err != nil:
 			c.problems = append(c.problems, err.Error())
-		case replayer.Takes(b):
-			due = append(due, Unclear{b, folder})
+		case replayer.Takes(u.Bug):
+			due = append(due, u)
 		default:
 			continue
 		}
@@ -82,7 +104,18 @@ func (c *Collection) ClaimUnclear(replayer Replayer) (due []Unclear) {
 func (c *Collection) Tried(u Unclear) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.err = cmp.Or(c.err, writeIfMissing(filepath.Join(u.folder, triedFile), []byte(c.build+"\n")))
+	c.err = cmp.Or(c.err, writeIfMissing(filepath.Join(u.Folder, triedFile), []byte(c.build+"\n")))
+}
+
+// KeepWaiting adds some runs to those in which a failure has stayed away. Without any, the campaign's next turn may claim it again.
+func (c *Collection) KeepWaiting(u Unclear, passes int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if passes == 0 {
+		c.claimedUnclear = slices.DeleteFunc(c.claimedUnclear, func(folder string) bool { return folder == u.Folder })
+		return
+	}
+	c.err = cmp.Or(c.err, fileutil.Replace(filepath.Join(u.Folder, passesFile), fmt.Appendln(nil, u.Passes+passes)))
 }
 
 // copyTree overwrites no file, and does nothing if from does not exist.

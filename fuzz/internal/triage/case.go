@@ -88,7 +88,7 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	}
 	for _, ca := range causes {
 		f := &finding{cause: ca, candidate: c, original: original, result: res, alone: alone, runCauses: causes}
-		g, err := t.tryOrCount("key "+ca.Key(), Candidate{Episode: c.Episode}, func() (*Group, error) { return t.addFinding(ctx, f) })
+		g, err := t.tryOrCount("key "+ca.Key(), Candidate{Episode: c.Episode, waited: c.waited}, func() (*Group, error) { return t.addFinding(ctx, f) })
 		if err != nil {
 			return nil, err
 		}

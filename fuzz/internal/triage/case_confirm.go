@@ -76,6 +76,9 @@ func (t *Triage) confirmCase(ctx context.Context, f finding, end, seen bool) fin
 		o.Seen = sampleOf(c.answers(f.result))
 		o.Seen.Hit = true
 	}
+	if seen && !f.minimal {
+		o.Waited = f.candidate.waited
+	}
 	out := f
 	trial := t.try(ctx, &out, in, o, c.plan.Policy(t.opts.Times))
 	if hit := c.lastHit.Load(); hit != nil {

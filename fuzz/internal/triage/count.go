@@ -91,7 +91,7 @@ func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	case ruling == judge.Noise || ruling == judge.Inherited || fixedInTarget:
 		return true
 	case ruling == judge.Unconfirmed:
-		return doubled && t.running.Err() == nil
+		return (doubled || c.waited.Hits > 0) && t.running.Err() == nil
 	}
 	powerOfFour := doubled && bits.TrailingZeros(uint(n))%2 == 0
 	return powerOfFour && !c.Again && reducible

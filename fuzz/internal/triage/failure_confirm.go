@@ -174,6 +174,9 @@ func (j *job) observationOf(f *subject.Failure, reduced bool) judge.Observation 
 		o.Reduced, o.Fuzzed = reduced, reduced && f.Kind.IsFatal()
 		o.ByStack = j.reference == refkind.OtherBuild && j.bugs.IsStored()
 	}
+	if f == j.origin.Failure {
+		o.Waited = j.origin.waited
+	}
 	if f.Shared != "" {
 		o.Seen.Reference, o.Reduced = judge.Shown{Failure: f.Shared, Step: f.Step}, true
 	}

@@ -38,6 +38,8 @@ type Group struct {
 	OutOfTime bool `json:"not_confirmed_in_time,omitempty"`
 	// Flaky is set if the bug reproduced too rarely to tell the target from the oracle.
 	Flaky bool `json:"flaky,omitempty"`
+	// Returned is set if the bug is confirmed because it has shown again in a later campaign. Confirmed and Times then count the runs of both.
+	Returned bool `json:"returned,omitempty"`
 	// Reduction is one line on what the reduction did.
 	Reduction string `json:"reduction"`
 	// Survival is set for a failure of the oracle. It says how the target alone handled the case: "lives", "shows the same", or its own
@@ -77,7 +79,7 @@ type Group struct {
 // Ruled returns a group with the counts of a trial. Unless the trial was inconclusive, a fatal failure counts as reproduced by the run in which it
 // was seen.
 func Ruled(t judge.Tally, class judge.Class) Group {
-	g := Group{Confirmed: t.Hits, Times: t.Runs, Rates: t.Rates, ReferenceFailed: class != judge.Difference && t.Shared > 0}
+	g := Group{Confirmed: t.Hits, Times: t.Runs, Rates: t.Rates, Returned: t.Returned, ReferenceFailed: class != judge.Difference && t.Shared > 0}
 	switch open := t.Ruling == judge.Unconfirmed || t.Ruling == judge.Rare; {
 	case open || class != judge.Fatal:
 		g.OutOfTime, g.Flaky = t.OutOfTime && t.Ruling != judge.Rare, open && t.Hits > 0
@@ -133,7 +135,7 @@ func (g *Group) Reproducible() bool {
 	if g.Kind == Divergence { // a stored group of this kind may be flaky without the mark
 		class = judge.Difference
 	}
-	return !g.Flaky && judge.Reproduces(class, g.Confirmed, g.Times)
+	return g.Returned || !g.Flaky && judge.Reproduces(class, g.Confirmed, g.Times)
 }
 
 // ruling returns the judge's decision. A race that the reference is known to have counts as noise.

@@ -100,6 +100,8 @@ type Candidate struct {
 	judged *judged
 	// seenOnce is set by [SeenOnce].
 	seenOnce bool
+	// waited is set by [RetryUnclear]; see [judge.Observation].
+	waited register.Counts
 }
 
 // SmallBudget bounds the reduction of a case that is small.

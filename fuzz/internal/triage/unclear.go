@@ -6,61 +6,102 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/internal/base/parallel"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // This file tries the failures again that an earlier campaign has left unconfirmed.
 
-// A waiting failure gets up to unclearRuns, which show one of a run in four with a chance of 97 %. unclearAtOnce failures are tried at once.
-const (
-	unclearRuns   = 12
-	unclearAtOnce = 4
-)
+// unclearAtOnce is how many waiting failures are tried at once.
+const unclearAtOnce = 4
 
 // sighter is a replayer whose failures can go through triage.
 type sighter interface {
 	tracker.Replayer
-	// sight runs a reproducer, and returns its failure as a candidate, or nil.
-	sight(ctx context.Context, b *tracker.Bug, attempt int) *Candidate
+	// sight runs a reproducer, and returns its failure as a candidate, or nil. complete says that the run got far enough to show it.
+	sight(ctx context.Context, b *tracker.Bug, attempt int) (_ *Candidate, complete bool)
 }
 
-// RetryUnclear runs the failures that wait in the collection, until ctx ends. One that shows again is submitted, and gets the same trial as
-// a failure of the search. submit must call filed once triage has finished with it.
-func RetryUnclear(ctx context.Context, t *Triage, submit func(c Candidate, filed func())) {
+// RetryUnclear runs the failures that wait in the collection, until ctx ends. One that shows again is submitted with its runs so far, and submit
+// must call filed once triage has finished with it. RetryUnclear returns the outcomes of the others. Each has an entry until it has an outcome.
+func RetryUnclear(ctx context.Context, t *Triage, entries *register.Entries, submit func(c Candidate, filed func())) (others outcome.Tally) {
 	replayer, ok := t.Bench().(sighter)
 	if !ok {
-		return
+		return nil
 	}
 	due := t.bugs.ClaimUnclear(replayer)
+	waits := make([]*judge.Wait, len(due)) // nil once a failure is submitted
+	for i, u := range due {
+		entries.Open(entryOf(u))
+		waits[i] = &judge.Wait{Earlier: u.Passes, OutOfTime: true}
+	}
 	parallel.Repeat(ctx, len(due), unclearAtOnce, func(i int) bool {
-		var c *Candidate
-		for attempt := 0; attempt < unclearRuns && c == nil && ctx.Err() == nil; attempt++ {
-			c = replayer.sight(ctx, due[i].Bug, attempt)
-		}
-		switch {
-		case c != nil:
-			c.Episode = noEpisode
-			submit(*c, func() { t.bugs.Tried(due[i]) })
-		case ctx.Err() == nil:
-			t.bugs.Tried(due[i])
+		if c := retry(ctx, replayer, due[i], waits[i]); c != nil {
+			waits[i] = nil
+			submit(*c, func() {
+				t.bugs.Tried(due[i])
+				judge.CloseFiled(entries, entryOf(due[i]))
+			})
 		}
 		return true
 	})
+	for i, w := range waits {
+		if w == nil {
+			continue
+		}
+		o := w.Outcome()
+		others.Add(o, 1)
+		judge.CloseEntry(entries, entryOf(due[i]), o)
+		if o.Waits() || o == outcome.Stopped {
+			t.bugs.KeepWaiting(due[i], w.Runs)
+		} else {
+			t.bugs.Tried(due[i])
+		}
+	}
+	return others
 }
 
-// sight takes any failure of the run: an unconfirmed one may have another symptom each time, as with a corrupt heap.
-func (x inputReplayer) sight(ctx context.Context, b *tracker.Bug, attempt int) *Candidate {
+func entryOf(u tracker.Unclear) register.Entry {
+	return register.Entry{Kind: register.KindWaiting, Input: u.Folder}
+}
+
+// retry returns the first failure in the runs that a waiting input has left, or nil. It counts the others in w.
+func retry(ctx context.Context, replayer sighter, u tracker.Unclear, w *judge.Wait) *Candidate {
+	for attempt := u.Passes; attempt < judge.WaitingRuns; attempt++ {
+		switch c, complete := replayer.sight(ctx, u.Bug, attempt); {
+		case c != nil:
+			c.Episode, c.waited = noEpisode, register.Counts{Runs: u.Runs + u.Passes + w.Runs + 1, Hits: u.Hits + 1}
+			return c
+		case ctx.Err() != nil:
+			return nil
+		case complete:
+			w.Runs++
+		}
+	}
+	w.OutOfTime = false
+	return nil
+}
+
+// sight takes any failure of the run: an unconfirmed one may have another symptom each time, as with a corrupt heap. A changed answer takes the
+// runs of two builds, so these say nothing about it.
+func (x inputReplayer) sight(ctx context.Context, b *tracker.Bug, attempt int) (_ *Candidate, complete bool) {
 	run, failures := x.show(ctx, b, attempt)
 	if failures == nil {
-		return nil
+		return nil, run.Complete && !b.IsAnswer()
 	}
-	return &Candidate{Failure: run.Failures[max(0, slices.IndexFunc(failures, b.IsShownBy))], Seed: b.Seed}
+	c := &Candidate{Failure: run.Failures[max(0, slices.IndexFunc(failures, b.IsShownBy))], Seed: b.Seed}
+	if attempt == 0 && x.newJob(ctx, x.format, *c).situationOf(c.Failure).Plan().Reseeds { // its own seed only repeats the first run
+		return nil, true
+	}
+	return c, true
 }
 
-func (t caseReplayer) sight(ctx context.Context, b *tracker.Bug, _ int) *Candidate {
-	found, failures, _ := t.show(ctx, b, t.opts.Oracle == nil)
+func (t caseReplayer) sight(ctx context.Context, b *tracker.Bug, _ int) (_ *Candidate, complete bool) {
+	found, failures, complete := t.show(ctx, b, t.opts.Oracle == nil)
 	if found == nil {
-		return nil
+		return nil, complete
 	}
 	f := found[max(0, slices.IndexFunc(failures, b.IsShownBy))]
-	return &Candidate{Case: f.original, Kind: f.cause.Kind, Seed: b.Seed, Result: f.result}
+	return &Candidate{Case: f.original, Kind: f.cause.Kind, Seed: b.Seed, Result: f.result}, true
 }

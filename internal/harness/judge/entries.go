@@ -18,6 +18,9 @@ func CloseEntry(entries *register.Entries, e register.Entry, o outcome.Outcome) 
 	}
 }
 
+// CloseFiled closes the entry of a failure that has become a finding, which has its outcome.
+func CloseFiled(entries *register.Entries, e register.Entry) { entries.CloseEntry(e) }
+
 // CloseCase closes the entry of a case with its result. A case that has already failed keeps its result when the run is stopped, so this
 // opens an entry for whatever the result has postponed.
 func CloseCase(entries *register.Entries, e register.Entry, res *verdict.Result) {

@@ -79,6 +79,8 @@ type Tally struct {
 	Noise int `json:"noise,omitempty"`
 	// OutOfTime is set if the table was closed before the ruling was clear.
 	OutOfTime bool `json:"out_of_time,omitempty"`
+	// Returned is set if the observation is confirmed because it has shown again after its wait; see [Trial.ForCollection].
+	Returned bool `json:"returned,omitempty"`
 }
 
 // Rule returns the ruling on the samples so far, and requests the samples that could still change it. It runs nothing and changes nothing.

@@ -69,6 +69,8 @@ type Observation struct {
 	Listed bool `json:"listed,omitempty"`
 	// Duty says what the failure counts as if the reference has it too.
 	Duty Duty `json:"duty,omitempty"`
+	// Waited has the reruns of an input that an earlier campaign has left unconfirmed, up to the one that has shown the failure again.
+	Waited register.Counts `json:"waited,omitzero"`
 }
 
 // Table is an observation with all its samples.
@@ -107,16 +109,6 @@ func (t Trial) Unasked() bool {
 		return t.OutOfTime && t.Runs == 0
 	}
 	return t.OutOfTime && t.Controls == 0
-}
-
-// ForCollection returns the trial as a directory of bugs takes it. That says itself which bugs are old, so a failure of the target that every
-// rerun has shown is confirmed, even if the reference leaves open who is to blame. Otherwise it would wait night after night.
-func (t Trial) ForCollection() Trial {
-	isSteady := t.Hits > 0 && t.Hits == t.Runs && !t.OutOfTime
-	if t.Ruling == Unconfirmed && isSteady && !t.Table.OfReference && t.Table.Seen.Target.Failure != "" {
-		t.Ruling = Confirmed
-	}
-	return t
 }
 
 // OfOtherSide returns the first failure of the side that is not accused, or "".

@@ -46,6 +46,7 @@ const (
 	Outlier         Outcome = "outlier"
 	Rare            Outcome = "rare"
 	Sighted         Outcome = "sighted"
+	Lapsed          Outcome = "lapsed"
 
 	Unconfirmed      Outcome = "unconfirmed"
 	VirtualOnly      Outcome = "virtual-only"
@@ -182,6 +183,11 @@ var rules = []Rule{
 		Outcome: Sighted, Word: WordUnclear, Kind: KindExcused, Exit: ExitInconclusive, FlakyExit: ExitDifferent, NotNew: true,
 		Reason:  notRepeated,
 		Meaning: "With --new, a check of fuzz swarm failed, and came again in none of 24 reruns or once in 60, and never on the reference.",
+	},
+	{
+		Outcome: Lapsed, Word: WordUnclear, Kind: KindExcused,
+		Reason:  notRepeated,
+		Meaning: "With --bugs, a failure that an earlier campaign could not confirm has stayed away for twelve more runs, and waits no longer.",
 	},
 
 	{

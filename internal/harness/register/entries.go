@@ -18,6 +18,8 @@ const (
 	KindCounter Kind = "counter"
 	// KindFailure is a crash, a hang or a sanitizer's report that no ruling covers.
 	KindFailure Kind = "failure"
+	// KindWaiting is a failure that an earlier campaign has left unconfirmed.
+	KindWaiting Kind = "waiting"
 )
 
 // Entry is something that a run must account for. It is stored in summary.json if it is still open at the end.

@@ -8,9 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
-// Compare checks each round of a run against the same round on the reference. Only rounds that took the same course are compared: an election that is
-// repeated by chance takes seconds, and a master that is replaced loses writes that one that is not replaced keeps. It also returns the outcomes of
-// the measurements that are not worse.
+// Compare checks each round of a run against the same round on the reference. Only rounds that took the same course are compared, because a master
+// that is replaced loses writes that one that is not replaced keeps. It also returns the outcomes of the measurements that are not worse.
 func Compare(run, reference *record.Run) (found []*record.Violation, others outcome.Tally) {
 	var slow, lossy *record.Violation
 	fails := func(alike, worse bool) bool {
@@ -30,9 +29,8 @@ func Compare(run, reference *record.Run) (found []*record.Violation, others outc
 			continue
 		}
 		alike := got.Course == want.Course
-		if want.Recovery > 0 && fails(alike && got.Elections == want.Elections, got.Recovery > maxRecovery(want)) && slow == nil {
-			slow = record.Violated(record.RecoveryTime, "the cluster takes much longer to recover than the reference",
-				"%.1f s against %.1f s", got.Recovery.Seconds(), want.Recovery.Seconds()).In(got)
+		if want.Recovery > 0 && fails(alike, got.Recovery > maxRecovery(want)) && slow == nil {
+			slow = record.Violated(record.RecoveryTime, whySlow(got, want), "%.1f s against %.1f s", got.Recovery.Seconds(), want.Recovery.Seconds()).In(got)
 		}
 		if fails(alike && got.Bounded && want.Bounded, got.Lost > lossFactor*want.Lost+lossSlack) && lossy == nil {
 			lossy = record.Violated(record.LostWrites, "a fault loses many more acknowledged writes than on the reference",
@@ -40,6 +38,15 @@ func Compare(run, reference *record.Run) (found []*record.Violation, others outc
 		}
 	}
 	return slices.DeleteFunc([]*record.Violation{slow, lossy}, func(v *record.Violation) bool { return v == nil }), others
+}
+
+// whySlow gives a repeated election a cause of its own. Either side repeats one by chance now and then, and when the reference does, that must
+// excuse no other delay of the target.
+func whySlow(got, want *record.Round) string {
+	if got.Elections > want.Elections {
+		return "the cluster needs more elections to recover than the reference"
+	}
+	return "the cluster takes much longer to recover than the reference"
 }
 
 // whyShorter returns the outcome of the rounds that only one of two runs got to.

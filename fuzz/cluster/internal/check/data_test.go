@@ -47,7 +47,8 @@ func TestCompare(t *testing.T) {
 	}{
 		"a little worse":    {func(r *record.Round) { r.Recovery, r.Lost = 3*time.Second, 20 }, ""},
 		"slow":              {func(r *record.Round) { r.Recovery *= 2 }, record.RecoveryTime},
-		"a second election": {func(r *record.Round) { r.Recovery, r.Elections = 6*time.Second, 2 }, ""},
+		"a second election": {func(r *record.Round) { r.Recovery, r.Elections = 6*time.Second, 2 }, record.RecoveryTime},
+		"one in time":       {func(r *record.Round) { r.Elections = 2 }, ""},
 		"a busy machine":    {func(r *record.Round) { r.Recovery, r.Busy = 6*time.Second, true }, ""},
 		"lossy":             {func(r *record.Round) { r.Lost = 50 }, record.LostWrites},
 		"another failover":  {func(r *record.Round) { r.Lost, r.Course = 50, "other" }, ""},
