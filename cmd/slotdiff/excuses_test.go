@@ -6,9 +6,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/kballard/go-shellquote"
@@ -30,6 +32,10 @@ type excuseScene struct {
 	// trigger replaces the last command as the place of a crash or a hang, which only comes in virtual time unless onBus is set.
 	trigger string
 	onBus   bool
+	// loops makes a hang use the processor.
+	loops bool
+	// nights, if not zero, limits the fault to one run in each of that many nights. There are two, and the second has another trace.
+	nights int
 	// line replaces the replay of the trace.
 	line string
 	// exit is the exit code of a run that does not pass, unless that is 1.
@@ -44,10 +50,16 @@ var (
 		"after-wording": {commands: []string{"SET {b}k value", "GETRANGE {b}k 0 1"}, reworded: "GETRANGE {b}k x 1"},
 		"reshaped":      {commands: append([]string{"CLUSTER SETSLOT 1 STABLE"}, appendToExpiring...)},
 		"only-virtual":  {commands: []string{"LINDEX {b}k 0"}, trigger: "LINDEX", exit: outcome.ExitInconclusive},
+		"virtual-loop":  {commands: []string{"LINDEX {b}k 0"}, trigger: "LINDEX", loops: true},
 		"probe":         {commands: []string{"PING"}, trigger: "SRANDMEMBER", line: "fuzz swarm --replay probe.trace --execs 1", exit: outcome.ExitInconclusive},
 		"episodes-left": {commands: appendToExpiring, line: "run cluster/keyslot --swarm-episodes 2 --max-time 39s", exit: outcome.ExitNothing},
 		"no-bus":        {commands: []string{"PING"}, trigger: "GGGGGGGGGGGGGGGG", onBus: true, line: firstPackets + " --without bus"},
 		"unsafe-case":   {commands: []string{"PING"}, trigger: "2e5", onBus: true, line: withOnly("unsafe/lua_pattern_recursion")},
+
+		"one-night":         {commands: appendToExpiring, nights: 1, loops: true},
+		"each-night":        {commands: appendToExpiring, nights: 2, loops: true},
+		"blocks-one-night":  {commands: appendToExpiring, nights: 1},
+		"blocks-each-night": {commands: appendToExpiring, nights: 2, exit: outcome.ExitInconclusive},
 	}
 	referenceFlags = map[refkind.Kind]string{
 		refkind.OtherBuild: " --new --oracle cmd:./redis", refkind.Trusted: " --oracle cmd:./redis", refkind.Recorded: " --oracle recorded", refkind.None: " --oracle none",
@@ -74,48 +86,85 @@ func withOnly(name string) string {
 
 // variables returns those of testdata/onread.c that give a command a fault.
 func (s excuseScene) variables(command string, fault excusetest.Fault) string {
-	if s.trigger != "" {
-		strike := "TRIGGER=" + s.trigger + " FAULT=" + map[excusetest.Fault]string{excusetest.Crash: "assert", excusetest.Hang: "hang"}[fault]
-		if s.onBus {
-			return strike
-		}
-		return "ONLY_VIRTUAL=1 " + strike
-	}
 	words := strings.Fields(command)
+	strike := map[excusetest.Fault]string{excusetest.Crash: "assert", excusetest.Hang: "hang"}[fault]
+	if s.loops && fault == excusetest.Hang {
+		strike = "loop"
+	}
+	request := string(resp.AppendCommandStrings(nil, words...))
+	switch {
+	case s.onBus:
+		return "TRIGGER=" + s.trigger + " FAULT=" + strike
+	case s.trigger != "":
+		return "ONLY_VIRTUAL=1 TRIGGER=" + s.trigger + " FAULT=" + strike
+	case strike != "":
+		return shellquote.Join("TRIGGER="+request, "FAULT="+strike)
+	case fault == excusetest.LostReply:
+		return shellquote.Join("TRIGGER="+request, "INSTEAD="+string(resp.AppendCommandStrings(nil, "CLIENT", "REPLY", "SKIP"))+request)
+	}
 	script := append([]string{"EVAL", faultScripts[fault], "1", words[1]}, words...)
-	return shellquote.Join("TRIGGER="+string(resp.AppendCommandStrings(nil, words...)), "INSTEAD="+string(resp.AppendCommandStrings(nil, script...)))
+	return shellquote.Join("TRIGGER="+request, "INSTEAD="+string(resp.AppendCommandStrings(nil, script...)))
 }
 
 func TestExcuses(t *testing.T) {
 	t.Parallel()
+	var results sync.Map // several rows may have one scene
 	excusetest.Cross(t, excusetest.Redis, excuseScenes, func(t *testing.T, s excuseScene, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
-		dir, mustRun := withRedis(t)
-		builds := referenceFlags[kind] + " --target cmd:./faulty --baseline baseline.txt --out results"
-		replay := func(commands ...string) string {
-			writeFaulty(t, dir, s.variables(commands[len(commands)-1], fault))
-			const step = "\nmaster/c1 do "
-			setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1"+step+strings.Join(commands, step)+"\n")
-			return "fuzz swarm --replay a.trace --execs 1"
-		}
-		setuptest.Write(t, filepath.Join(dir, "baseline.txt"), "")
-		setuptest.Write(t, filepath.Join(dir, "probe.trace"), string(setuptest.Read(t, "../../fuzz/swarm/internal/drive/probe.trace")))
-		if s.reworded != "" {
-			mustRun(replay(s.reworded)+builds+" --update-baseline", outcome.ExitOK, "1 new entry")
-		}
-		cmd := exec.CommandContext(t.Context(), "slotdiff", strings.Fields(cmp.Or(s.line, replay(s.commands...))+builds)...)
-		cmd.Dir = dir
-		out, _ := cmd.CombinedOutput() // the exit code tells
-		r := excusetest.Result{ExitCode: cmd.ProcessState.ExitCode(), Report: string(out)}
-		if want := cmp.Or(s.exit, outcome.ExitDifferent); r.ExitCode != outcome.ExitOK && r.ExitCode != want {
-			t.Errorf("exit code %d, want %d\n%s", r.ExitCode, want, out)
-		}
-		if r.ExitCode == outcome.ExitOK && (s.line == "" || s.onBus) {
-			var sum struct{ Outcomes outcome.Counts } // of a campaign or of a run
-			if err := json.Unmarshal(setuptest.Read(t, filepath.Join(dir, "results", "latest", "summary.json")), &sum); err != nil {
-				t.Fatal(err)
-			}
-			r.Counts = sum.Outcomes
-		}
-		return r
+		once, _ := results.LoadOrStore(fmt.Sprint(s, kind, fault), sync.OnceValue(func() excusetest.Result { return s.run(t, kind, fault) }))
+		return once.(func() excusetest.Result)()
 	})
+}
+
+func (s excuseScene) run(t *testing.T, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
+	t.Helper()
+	dir, mustRun := withRedis(t)
+	flags, struck, once := referenceFlags[kind]+" --target cmd:./faulty --baseline baseline.txt --out results", filepath.Join(dir, "struck"), ""
+	if s.nights > 0 {
+		flags, once = flags+" --bugs bugs --max-reduce-time 1ms", shellquote.Join("ONCE="+struck)+" "
+	}
+	replay := func(commands ...string) string {
+		const step = "\nmaster/c1 do "
+		setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1"+step+strings.Join(commands, step)+"\n")
+		return "fuzz swarm --replay a.trace --execs 1"
+	}
+	setuptest.Write(t, filepath.Join(dir, "baseline.txt"), "")
+	setuptest.Write(t, filepath.Join(dir, "probe.trace"), string(setuptest.Read(t, "../../fuzz/swarm/internal/drive/probe.trace")))
+	if s.reworded != "" {
+		writeFaulty(t, dir, s.variables(s.reworded, fault))
+		mustRun(replay(s.reworded)+flags+" --update-baseline", outcome.ExitOK, "1 new entry")
+	}
+	writeFaulty(t, dir, once+s.variables(s.commands[len(s.commands)-1], fault))
+	first := s.result(t, dir, cmp.Or(s.line, replay(s.commands...))+flags)
+	if s.nights == 0 || first.ExitCode != outcome.ExitOK {
+		return first
+	}
+	if s.nights > 1 {
+		if err := os.Remove(struck); err != nil {
+			t.Fatal(err)
+		}
+	}
+	second := s.result(t, dir, replay("PING")+flags)
+	second.Merge(first.Counts)
+	second.Report = first.Report + second.Report
+	return second
+}
+
+// result runs slotdiff in a directory.
+func (s excuseScene) result(t *testing.T, dir, line string) excusetest.Result {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "slotdiff", strings.Fields(line)...)
+	cmd.Dir = dir
+	out, _ := cmd.CombinedOutput() // the exit code tells
+	r := excusetest.Result{ExitCode: cmd.ProcessState.ExitCode(), Report: string(out)}
+	if want := cmp.Or(s.exit, outcome.ExitDifferent); r.ExitCode != outcome.ExitOK && r.ExitCode != want {
+		t.Errorf("exit code %d, want %d\n%s", r.ExitCode, want, out)
+	}
+	if r.ExitCode == outcome.ExitOK && (s.line == "" || s.onBus) {
+		var sum struct{ Outcomes outcome.Counts } // of a campaign or of a run
+		if err := json.Unmarshal(setuptest.Read(t, filepath.Join(dir, "results", "latest", "summary.json")), &sum); err != nil {
+			t.Fatal(err)
+		}
+		r.Counts = sum.Outcomes
+	}
+	return r
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // health returns a crash or hang of either side, or nil.
@@ -40,6 +41,9 @@ func (ln *lane) health(op int, note string) *failure {
 		}
 		f.log, failed[i] = s.node.Log(), f
 		s.stop()
+	}
+	if f := failed[1]; failed[0] == nil && f != nil && f.kind == triage.TargetHang { // no driver sees a hang, and this run may be a reduction's
+		register.BuildOf(ln.sides[1].driver).Add(ln.sides[1].background(), failures.Hang, f.log)
 	}
 	return ln.ofBoth(failed)
 }

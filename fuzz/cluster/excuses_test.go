@@ -1,116 +1,293 @@
+//go:build linux && slow
+
 package cluster
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/kballard/go-shellquote"
+
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
-// scene is a schedule with the records of its runs on two builds. The zero value has one round, which takes the same course on both.
+// The replica n3 is elected in the last round, and has the fault of a cell. In the longer schedule, n4 is elected before that, once its master
+// has been stopped for a while.
+const (
+	oneElection  = "cluster engine=virtual seed=1 nodes=4 masters=3 timeout=1000\n" + lastRound
+	twoElections = "cluster engine=virtual seed=1 nodes=5 masters=3 timeout=1000\n+0 pause host=n1 ms=4000\n+4000 converge within=15000\n" + lastRound
+	lastRound    = "+0 behead slot=0\n+0 converge within=15000\n"
+	noElection   = "cluster engine=virtual seed=1 nodes=3 masters=3 timeout=1000\n"
+)
+
+// faults has a fault of testdata/onvote.c, or staysReplica, by the name of a node.
+type faults map[string]string
+
+const staysReplica = "stays-replica"
+
+// scene is a schedule with two builds of Redis. The zero value has one election, and only the fault of the cell.
 type scene struct {
-	// once limits the fault to the target's first run.
-	once bool
+	// schedule is oneElection if it is empty.
+	schedule string
+	// reference and target are the other faults of each build.
+	reference, target faults
+	// firstRuns limits the fault of the cell to that many runs of the target.
+	firstRuns int32
 	// drawn makes it a drawn schedule that invariants decide, and not a saved one.
 	drawn bool
-	// healthy is how many episodes come before it, in which neither build has a change or a fault.
-	healthy int64
-	// reference and target, if not nil, change each run of a build.
-	reference, target func(*record.Run)
+	// load, if not nil, changes each record as a busy machine would. No test can make the machine busy at the right moments.
+	load func(*record.Run)
+	// calm is how many episodes come before it, without that load and without a fault.
+	calm uint64
+	// accepts runs an earlier campaign without the fault of the cell, which updates the baseline, or files its bugs if there are nights.
+	accepts bool
+	// nights is how many campaigns share a directory of bugs. All but the first have a schedule without an election. With returns, firstRuns
+	// counts the runs of each night.
+	nights  int
+	returns bool
 }
 
+// starved gives up a run that has not ended with a failure of a process.
 func starved(r *record.Run) {
+	r.Violations = slices.DeleteFunc(r.Violations, func(v *record.Violation) bool { return v.Check != record.Crash && v.Check != record.Hang })
 	r.Complete, r.Starved, r.Rounds = false, true, nil
 	r.Awaited = record.Violated(record.Converges, "slots are not served", "")
 }
 
+func busyRounds(r *record.Run) {
+	for i := range r.Rounds {
+		r.Rounds[i].Busy = true
+	}
+}
+
 var scenes = map[string]scene{
 	"plain":           {},
-	"outlier":         {once: true},
-	"other-course":    {target: func(r *record.Run) { r.Rounds[0].Course = "another failover" }},
+	"once":            {firstRuns: 1},
+	"other-course":    {schedule: twoElections, reference: faults{"n4": staysReplica}},
 	"invariants-only": {drawn: true},
-	"busy-round":      {reference: func(r *record.Run) { r.Rounds[0].Busy = true }},
-	"starved":         {reference: starved, target: starved},
-	"one-starved":     {reference: starved, target: starved, healthy: 1},
+	"busy-round":      {load: busyRounds},
+	"starved":         {load: starved},
+	"one-starved":     {load: starved, calm: 1},
+	"after-stall":     {schedule: twoElections, target: faults{"n4": "stall"}},
+	"after-old-check": {schedule: twoElections, reference: faults{"n4": "error"}, target: faults{"n4": "error"}},
+	"after-old-crash": {schedule: twoElections, reference: faults{"n4": "old-crash"}, target: faults{"n4": "old-crash"}},
+	"after-fixed":     {schedule: twoElections, reference: faults{"n4": "old-crash"}},
+	"after-accepted":  {schedule: twoElections, target: faults{"n4": "error"}, accepts: true},
+	"after-open-bug":  {schedule: twoElections, target: faults{"n4": "old-crash"}, accepts: true, nights: 1},
+	"one-night":       {firstRuns: 1, nights: 2},
+	"each-night":      {firstRuns: 1, nights: 2, returns: true},
 }
 
 func TestExcuses(t *testing.T) {
 	t.Parallel()
-	excusetest.Cross(t, excusetest.Cluster, scenes, runScene)
+	r := newRedis(t)
+	var results sync.Map // several rows may have one scene
+	excusetest.Cross(t, excusetest.Cluster, scenes, func(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
+		once, _ := results.LoadOrStore(fmt.Sprint(s, kind, fault), sync.OnceValue(func() excusetest.Result { return r.runScene(t, s, kind, fault) }))
+		return once.(func() excusetest.Result)()
+	})
 }
 
-// recordOf returns a run as package live would record it. The number that a fault changes is that of the lost writes.
-func recordOf(fault excusetest.Fault, random int64, change func(*record.Run)) *record.Run {
-	round := record.Round{Recovery: time.Second, Replaced: true, Bounded: true, Lost: int(fault.Number(5, random))}
-	run := &record.Run{Complete: true, Operations: 100, Rounds: []record.Round{round}}
-	if change != nil {
-		change(run)
+// redis starts servers that take their fault from the directive syslog-ident.
+type redis struct {
+	oracle.Driver
+	found *feature.Server
+	// controls has the runs of a reference without faults in virtual time. They repeat exactly, and most trials need the same 21.
+	controls sync.Map
+}
+
+func newRedis(t *testing.T) *redis {
+	t.Helper()
+	dir := t.TempDir()
+	library := filepath.Join(dir, "onvote.so")
+	if out, err := exec.CommandContext(t.Context(), "cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", library, "testdata/onvote.c", "-ldl").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
 	}
-	check, fails := map[excusetest.Fault]record.Check{
-		excusetest.Error: record.Serves, excusetest.Crash: record.Crash, excusetest.Hang: record.Hang,
-	}[fault]
-	if fails {
-		run.Complete, run.Violations = false, []*record.Violation{record.Violated(check, string(fault), "")}
+	script := fmt.Sprintf(`#!/bin/sh
+[ -f "$1" ] && while read -r name value; do [ "$name" = syslog-ident ] && export FAULT="$value"; done <"$1"
+export LD_PRELOAD="$LD_PRELOAD:%s"
+exec %s "$@"
+`, library, shellquote.Join(oracletest.Binary(t).Argv...))
+	program := setuptest.WriteProgram(t, filepath.Join(dir, "redis"), script)
+	d, err := process.Open(t.Context(), process.Options{Binary: process.Binary{Argv: []string{program}}})
+	if err != nil {
+		t.Fatal(err)
 	}
-	return run
+	r := &redis{Driver: setuptest.CloseAtEnd(t, d)}
+	if r.found, err = feature.Of(t.Context(), d); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// build returns a watched driver. ofCell returns the fault of a new n3, or "".
+func (r *redis) build(others faults, ofCell func() string) oracle.Driver {
+	return triage.Watch(fuzztest.StartWith(r.Driver, func(ctx context.Context, spec oracle.NodeSpec, _ int) (oracle.Node, error) {
+		fault := others[spec.Name]
+		if spec.Name == "n3" {
+			fault = ofCell()
+		}
+		directive := [2]string{"syslog-ident", cmp.Or(fault, "none")}
+		if fault == staysReplica {
+			directive = [2]string{"cluster-replica-no-failover", "yes"}
+		}
+		spec.Directives = append(slices.Clip(spec.Directives), directive)
+		return r.Start(ctx, spec)
+	}))
+}
+
+// faultIn returns the fault of a cell in the target's nth run. The value that a fault changes is the time to recover.
+func faultIn(fault excusetest.Fault, n int32) string {
+	switch {
+	case fault == excusetest.VaryingValue && n%2 == 0:
+		return "slower"
+	case fault == excusetest.VaryingValue, fault == excusetest.WrongValue:
+		return "slow"
+	}
+	return string(fault)
+}
+
+func (r *redis) runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) (result excusetest.Result) {
+	t.Helper()
+	dir, text := t.TempDir(), cmp.Or(s.schedule, oneElection)
+	setuptest.Write(t, filepath.Join(dir, "baseline.txt"), "")
+	if s.accepts {
+		r.campaign(t, dir, s, text, kind, "", s.nights == 0)
+	}
+	for night := 0; night < max(1, s.nights) && result.ExitCode == outcome.ExitOK; night++ {
+		sum := r.campaign(t, dir, s, text, kind, fault, false)
+		var report strings.Builder
+		sum.WriteText(&report)
+		result.Merge(sum.Outcomes)
+		result.ExitCode, result.Report, text = sum.ExitCode, result.Report+report.String(), noElection
+		if !s.returns {
+			fault = ""
+		}
+	}
+	return result
+}
+
+// campaign runs a schedule with the baseline and the bugs in a directory.
+func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind refkind.Kind, fault excusetest.Fault, update bool) *campaign.Summary {
+	t.Helper()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	counted, schedule := new(churning), new(sim.Schedule)
+	must(schedule.UnmarshalText([]byte(text)))
+	isCalm := func() bool { return s.calm > 0 && counted.episodes.Load() <= s.calm }
+	var runs atomic.Int32
+	env := campaign.Env{Server: *r.found, OnlyNew: kind == refkind.OtherBuild}
+	env.Target = r.build(s.target, func() string {
+		if n := runs.Add(1); !isCalm() && (s.firstRuns == 0 || n <= s.firstRuns) {
+			return faultIn(fault, n)
+		}
+		return ""
+	})
+	if kind.IsLive() {
+		env.Oracle = r.build(s.reference, func() string { return "" })
+	}
+	collection, err := bugs.InMemory(false), error(nil)
+	if s.nights > 0 {
+		collection, err = bugs.Load(filepath.Join(dir, "bugs"), false, nil)
+	}
+	must(err)
+	env.Bugs = collection.ForCampaign()
+	env.Baseline, err = baseline.Load([]string{filepath.Join(dir, "baseline.txt")}, update)
+	must(err)
+	env.Baseline.Bind(r.Identity(), "strict")
+
+	e, err := New(t.Context(), env, Options{Plan: plan.Options{Shards: 3, Replicas: 1, Faults: plan.All}, Schedule: schedule})
+	must(err)
+	if !e.means.Virtual {
+		t.Fatalf("no virtual time: %q", e.LeftOut)
+	}
+	counted.Engine, e.control, e.Replay = e, false, func(path string) string { return path } // both builds have one identity
+	e.target.New.TurnLimit = 2 * time.Second                                                 // each hang takes that long
+	if s.drawn {
+		e.opts.Schedule, e.means.Virtual = nil, kind != refkind.OtherBuild // two builds both run all that is drawn for virtual time
+	}
+	e.run = func(ctx context.Context, next *sim.Schedule, side live.Side, opts live.Options) (*record.Run, error) {
+		if s.drawn { // a drawn schedule takes long, and need not have an election
+			next = plan.InVirtualTime(schedule, 0)
+		}
+		run, err := r.run(ctx, next, side, opts, side.Reference && s.reference == nil)
+		if s.load != nil && !isCalm() {
+			s.load(run)
+		}
+		return run, err
+	}
+
+	opts := campaign.Options{Seed: 1, Execs: s.calm + 1, Dir: t.TempDir(), Serial: true}
+	opts.Triage = triage.Options{
+		Oracle: env.Oracle, Target: env.Target, OnlyNew: env.OnlyNew, Bugs: env.Bugs, Baseline: env.Baseline, ReduceBudget: time.Nanosecond,
+	}
+	sum, err := campaign.Run(t.Context(), counted, opts)
+	must(err)
+	must(errors.Join(collection.KeepUnclear(sum), collection.Reported()))
+	if update {
+		_, err = env.Baseline.WriteFindings()
+		must(err)
+	}
+	return sum
+}
+
+// run is [live.Run], which it calls only once for each control.
+func (r *redis) run(ctx context.Context, s *sim.Schedule, side live.Side, opts live.Options, isControl bool) (*record.Run, error) {
+	key := fmt.Sprint(string(marshal(s)), opts.NoRestart)
+	if old, ok := r.controls.Load(key); ok && isControl {
+		return copyOf(old.(*record.Run)), nil
+	}
+	run, err := live.Run(ctx, s, side, opts)
+	if isControl && s.Engine == plan.Virtual && err == nil && run.Violations == nil {
+		r.controls.Store(key, copyOf(run))
+	}
+	return run, err
+}
+
+func copyOf(run *record.Run) *record.Run {
+	own := *run
+	own.Rounds = slices.Clone(run.Rounds)
+	return &own
 }
 
 // churning counts the episodes, and gives each the seed of a schedule that invariants decide. A saved schedule needs no seed.
 type churning struct {
-	campaign.Engine
-	episodes atomic.Int64
+	*Engine
+	episodes atomic.Uint64
 }
 
 func (e *churning) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
 	const churn = 3
 	e.episodes.Add(1)
 	return e.Engine.Episode(ctx, churn)
-}
-
-func runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) (r excusetest.Result) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		e := fakeEngine(0)
-		e.oracle.Reference, e.opts.Plan = true, plan.Options{Shards: 3, Replicas: 1, Faults: plan.All}
-		if !s.drawn {
-			e.opts.Schedule = &sim.Schedule{Setup: sim.Setup{Nodes: 3}}
-		}
-		counted := &churning{Engine: e}
-		var runs atomic.Int64
-		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
-			if counted.episodes.Load() <= s.healthy {
-				return recordOf("", 0, nil), nil
-			}
-			if side.Reference {
-				return recordOf("", 0, s.reference), nil
-			}
-			n := runs.Add(1)
-			if s.once && n > 1 {
-				return recordOf("", 0, s.target), nil
-			}
-			return recordOf(fault, n, s.target), nil
-		}
-		opts := campaign.Options{Seed: 1, Execs: uint64(s.healthy) + 1, Dir: t.TempDir(), Serial: true, Target: oracle.Identity{How: oracle.Bundled}}
-		opts.Triage.OnlyNew = kind == refkind.OtherBuild
-		sum, err := campaign.Run(t.Context(), counted, opts)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var report strings.Builder
-		sum.WriteText(&report)
-		r = excusetest.Result{Counts: sum.Outcomes, ExitCode: sum.ExitCode, Report: report.String()}
-	})
-	return r
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -194,6 +195,7 @@ func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (
 		}
 		if ctx.Err() == nil {
 			if failed := bed.sides[i].failure(ctx, d.what); failed != nil {
+				bed.enterHang(ctx, failed)
 				return bed.withOtherSide(ctx, failed), nil
 			}
 		}
@@ -220,6 +222,14 @@ func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (
 		return nil, fmt.Errorf("%s: %w: %w", d.what, errBothSilent, errs[oracleSide])
 	}
 	return d, nil
+}
+
+// enterHang adds a hang of the target to the register. No driver sees a hang, and the commands may be those of a probe or a reduction, which
+// become no candidate. The reference is checked first, so it does not hang too.
+func (bed *testbed) enterHang(ctx context.Context, d *difference) {
+	if d.fault == faultHang && d.side == targetSide {
+		register.BuildOf(bed.sides[targetSide].driver).Add(ctx, failure.Hang, d.log)
+	}
 }
 
 // withOtherSide returns the crash of the target if both sides have crashed, and otherwise d.

@@ -1,17 +1,22 @@
 // Preloaded into Redis, this gives it a fault that also works in virtual time. It strikes when the server reads the text in $TRIGGER.
-// $FAULT is "assert" or "hang". With $ONLY_VIRTUAL, it never strikes in real time. With $INSTEAD, the server reads that text instead.
-// With $ONCE, it strikes only if it can create the directory of that name.
+// $FAULT is "assert", "loop", or "hang" for a wait without end. With $INSTEAD, the server reads that text instead.
+// With $ONLY_VIRTUAL, it never strikes in real time. With $ONCE, it strikes only if it can create the directory of that name.
 #include <dlfcn.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-static void strike(void) {
+static bool is_due(void) {
     if (getenv("ONLY_VIRTUAL") && !getenv("SLOTDIFF_VIRTUAL_WORLD"))
-        return;
-    if (getenv("ONCE") && mkdir(getenv("ONCE"), 0700) != 0)
-        return;
+        return false;
+    return !getenv("ONCE") || mkdir(getenv("ONCE"), 0700) == 0;
+}
+
+static void strike(void) {
+    for (volatile bool loops = strcmp(getenv("FAULT"), "loop") == 0; loops;) {
+    }
     while (strcmp(getenv("FAULT"), "hang") == 0)
         pause();
     ((void (*)(const char *, const char *, int))dlsym(RTLD_DEFAULT, "_serverAssert"))("de != NULL", "pubsub.c", 1);
@@ -22,9 +27,11 @@ ssize_t read(int fd, void *buffer, size_t size) {
     const char *trigger = getenv("TRIGGER");
     const char *instead = getenv("INSTEAD");
     char *found = length > 0 ? memmem(buffer, (size_t)length, trigger, strlen(trigger)) : NULL;
-    if (found && !instead)
+    if (!found || !is_due())
+        return length;
+    if (!instead)
         strike();
-    if (!found || !instead || (size_t)length + strlen(instead) > size)
+    if (!instead || (size_t)length + strlen(instead) > size)
         return length;
     const char *rest = found + strlen(trigger), *end = (char *)buffer + length;
     memmove(found + strlen(instead), rest, (size_t)(end - rest));

@@ -303,8 +303,8 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 	return nil
 }
 
-// hasOccurred reports whether the target is known to have had a failure. The register lacks the hangs that only an engine has seen, because
-// no driver can notice them.
+// hasOccurred reports whether the target is known to have had a failure. No driver notices a hang, so the register may lack one that an
+// engine has reported.
 func (t *Triage) hasOccurred(f *finding) bool {
 	return t.register.Target.Has(f.cause.signature) || f.cause.Kind == TargetHang && !f.candidate.Late
 }

@@ -63,9 +63,14 @@ func (j *job) stray(ctx context.Context, f *subject.Failure) {
 	defer j.mu.Unlock()
 	isSeparableCrash := isSeparable(f) && f.Kind.IsFatal()
 	if j.nth > 0 && isSeparableCrash && j.format.Register.Pooled("", f.Signature).Sightings == 0 {
-		next := j.sighted(f)
-		j.others.Go(func() { next.triage(ctx, f) })
+		j.branch(ctx, f)
 	}
+}
+
+// branch starts the job of a failure that has come up on the way.
+func (j *job) branch(ctx context.Context, f *subject.Failure) {
+	next := j.sighted(f)
+	j.others.Go(func() { next.triage(ctx, f) })
 }
 
 func isSeparable(f *subject.Failure) bool {

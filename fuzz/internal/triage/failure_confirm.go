@@ -96,10 +96,15 @@ func (j traceRules) prove(ctx context.Context, f *subject.Failure) proof {
 }
 
 // hangInRealTime returns the hang that the input of a stall causes without slotdiff's library in the server, or nil. The hang then stands for
-// the stall in the register.
+// the stall in the register. Any other failure of that run gets a job of its own.
 func (j *job) hangInRealTime(ctx context.Context, stall *subject.Failure) *subject.Failure {
 	run, _ := j.run(ctx, stall.Input, subject.Request{Target: true, RealTime: true})
 	at := slices.IndexFunc(run.Failures, func(f *subject.Failure) bool { return f.Signature.Halts() })
+	for i, f := range run.Failures {
+		if i != at {
+			j.branch(ctx, f)
+		}
+	}
 	if at < 0 {
 		return nil
 	}

@@ -116,16 +116,37 @@ func (p Pair) Probe(ctx context.Context) (got Probed) {
 	if p.Target.failsWithoutLibrary(ctx, err) {
 		err = nil
 	}
-	first, reportable := errors.AsType[*InputError](err)
+	first := err
 	for round := 1; round < ProbeRounds && p.deservesRound(ctx, err, got.Reference); round++ {
-		if library, err = p.Target.Probe(ctx); err == nil && reportable {
-			first.Report()
+		if library, err = p.Target.Probe(ctx); err == nil {
+			p.Target.report(ctx, first)
 		}
 	}
 	if got.Target, got.Blamed = err, p.blames(ctx, err, got.Reference); err == nil {
 		got.Library = library
 	}
 	return got
+}
+
+// report passes on a failure in the probe that a later round has not shown. A stall at the start has no input, so it goes to the register.
+func (b *Build) report(ctx context.Context, err error) {
+	if failed, ok := errors.AsType[*InputError](err); ok {
+		failed.Report()
+	} else {
+		enterStall(register.Probing(ctx, "a start in virtual time", func(ctx context.Context, d oracle.Driver) {
+			_, err := (&Build{Driver: d, Hook: b.Hook, TurnLimit: b.TurnLimit}).Probe(ctx)
+			enterStall(ctx, d, err)
+		}), b.Driver, err)
+	}
+}
+
+// enterStall does nothing unless err is a stall.
+func enterStall(ctx context.Context, d oracle.Driver, err error) {
+	if IsHang(err, "") {
+		register.BuildOf(d).Add(ctx, failure.Hang, err.Error())
+	} else if errors.Is(err, ErrStalled) {
+		register.BuildOf(d).Add(ctx, failure.Stall, err.Error())
+	}
 }
 
 // Why puts the reasons of both builds into one error. It is nil if both can take turns.

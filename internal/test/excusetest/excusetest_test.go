@@ -23,7 +23,7 @@ func mayPass(o outcome.Outcome) bool {
 	return false
 }
 
-// canHave reports whether the servers of a row can have a fault. The record of a schedule has no single replies, and no expiry time
+// canHave reports whether the servers of a row can have a fault. A schedule compares no single replies, and no expiry time
 // is set by a short stream, by the scenes on the bus, or by the built-in case of fixed-answer.
 func canHave(r Row, f Fault) bool {
 	switch {

@@ -23,8 +23,8 @@ func misses(b *bytes.Buffer) error {
 			[]excusetest.Engine{excusetest.Swarm, excusetest.Redis},
 		},
 		{
-			"In `fuzz cluster`", "The test puts each fault in the record of a run. A wrong value is the number of lost writes, and an error is a " +
-				"failed check. Lost replies and expiry times are not tested.",
+			"In `fuzz cluster`", "The test gives each fault to a replica of Redis in its election. A wrong value is the time to recover, after a lost " +
+				"election, and an error is a refusal of all writes. The load of the machine is simulated. Lost replies and expiry times are not tested.",
 			[]excusetest.Engine{excusetest.Cluster},
 		},
 		{"In `fuzz commands`", "Lost expiry times are not tested.", []excusetest.Engine{excusetest.Commands}},

@@ -27,6 +27,8 @@ type Server struct {
 	feature.Server
 	// Hook is the user's topology hook. It is empty for a server that has Redis's CLUSTER commands.
 	Hook string
+	// TurnLimit is how much real time one of its turns in virtual time may take on an idle machine.
+	TurnLimit time.Duration
 
 	// tls is the TLS configuration of its nodes, or nil.
 	tls *transport.TLS
@@ -61,7 +63,7 @@ const (
 
 // Probe finds out how a server can be configured. found is the result of the feature probe.
 func Probe(ctx context.Context, d oracle.Driver, found feature.Server, hook string) (*Server, error) {
-	s := &Server{Driver: d, Server: found, Hook: hook, tls: transport.In(ctx), refused: map[string]bool{}}
+	s := &Server{Driver: d, Server: found, Hook: hook, TurnLimit: turnLimit, tls: transport.In(ctx), refused: map[string]bool{}}
 	if err := Unsuited(d, found, hook); err != nil {
 		return nil, err
 	}

@@ -19,7 +19,7 @@ import (
 
 // This file runs schedules in virtual time, also for the probe of the clock.
 
-// turnLimit is how much real time a server's turn may take on an idle machine. A turn takes microseconds, and a start or a fork milliseconds.
+// turnLimit is the usual [Server].TurnLimit. A turn takes microseconds, and a start or a fork milliseconds.
 const turnLimit = 5 * time.Second
 
 // TakeTurns lets the server run schedules in virtual time, with the library that its probe has returned.
@@ -33,7 +33,7 @@ func ProbeSchedule() *sim.Schedule {
 // Startable returns the server for a probe of the clock that only starts it.
 func (s *Server) Startable(ctx context.Context) *virtual.Build {
 	withoutThread := oracle.NodeSpec{Name: "probe", Directives: [][2]string{{virtual.AllocatorThread, "no"}}}
-	b := &virtual.Build{Driver: s.Driver, Hook: s.Hook, TurnLimit: slowdown.Limit(ctx, turnLimit)}
+	b := &virtual.Build{Driver: s.Driver, Hook: s.Hook, TurnLimit: slowdown.Limit(ctx, s.TurnLimit)}
 	s.refused[virtual.AllocatorThread] = b.IsUnsuited(ctx) || register.TryStart(ctx, s.Driver, withoutThread) != nil
 	return b
 }
@@ -63,7 +63,7 @@ func (s *Server) Probeable(ctx context.Context, report func(*record.Run)) *virtu
 }
 
 func runVirtual(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
-	config := virtual.Config{Library: side.New.library, Seed: s.Seed, TurnLimit: slowdown.Limit(ctx, turnLimit)}
+	config := virtual.Config{Library: side.New.library, Seed: s.Seed, TurnLimit: slowdown.Limit(ctx, side.New.TurnLimit)}
 	w, err := newVirtualWorld(ctx, config, side, s.Nodes)
 	if err != nil {
 		return new(record.Run), err

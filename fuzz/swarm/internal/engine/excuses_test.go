@@ -135,8 +135,6 @@ var scenes = map[string]scene{
 		before: []string{echo}, reference: patches{"ECHO": always(diverges + "+x")}, target: patches{"ECHO": always(diverges + "+x")},
 	},
 	"sighted":     {onceIn: 1000, adjust: func(e *Engine) { e.opts.Trace = e.opts.Trace.InRealTime() }},
-	"waiting":     {onceIn: 1000, bugs: true},
-	"unclear":     {onceIn: 1000, bugs: true},
 	"new-command": {adjust: func(e *Engine) { e.gains.features = []string{"STRLEN"} }},
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
@@ -50,6 +52,58 @@ func TestUnconfirmedFailureIsTriedInTheNextNight(t *testing.T) {
 	wantNight(t, night(t, dir, 3, failsOn(differs, "LPOS"), traceOf("PING")), "0 new, 0 fixed, 1 open", 0)
 }
 
+// No trial shows a failure of one run in 15 again. The bug has the runs of both nights, so that a few passes do not make it fixed.
+func TestWaitingFailureThatShowsAgainIsConfirmed(t *testing.T) {
+	t.Parallel()
+	dir, target := t.TempDir(), oneIn(15, failsOn(differs, "LPOS"))
+	wantNight(t, night(t, dir, 1, target, traceOf("LPOS k a")), "0 new, 0 fixed, 0 open", 0)
+	second := night(t, dir, 2, target, traceOf("PING"))
+	wantNight(t, second, "1 new, 0 fixed, 0 open", 1)
+	if g := second.Findings[0]; g.Confirmed != 1 || g.Times != 15+9 {
+		t.Errorf("want one hit in the reruns of both nights, got %+v", g)
+	}
+	wantNight(t, night(t, dir, 3, sound, traceOf("PING")), "0 new, 0 fixed, 1 open", 0)
+}
+
+// tiring is a build that gets through some runs of a trace with LPOS, and never ends another.
+type tiring struct {
+	model
+	left atomic.Int32
+}
+
+func (b *tiring) Run(ctx context.Context, t *trace.Trace, o drive.Options) (*drive.Result, error) {
+	if t.Steps[0].Is("LPOS") && b.left.Add(-1) < 0 {
+		<-ctx.Done()
+		return &drive.Result{Trace: t}, ctx.Err()
+	}
+	return b.model.Run(ctx, t, o)
+}
+
+func TestRunsOfAWaitingFailureAddUp(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	unclearNight(t, dir)
+	for _, row := range []struct {
+		runs int32
+		want outcome.Outcome
+		exit int
+	}{{0, outcome.Unfinished, outcome.ExitNothing}, {7, outcome.Unconfirmed, outcome.ExitOK}, {5, outcome.Lapsed, outcome.ExitOK}} {
+		synctest.Test(t, func(t *testing.T) {
+			e, target := engineOf(nil, sound, false), &tiring{model: sound}
+			target.left.Store(row.runs)
+			e.target, e.opts.Trace = target, traceOf("PING")
+			e.env.Bugs, _ = tracker.Load(dir)
+			sum := runCampaign(t, e, false, func(o *campaign.Options) { o.Execs, o.Duration, o.Serial = 1, time.Minute, false })
+			var text strings.Builder
+			sum.WriteText(&text)
+			isNamed := strings.Contains(text.String(), "a waiting failure was run again: "+dir)
+			if sum.ExitCode != row.exit || !sum.Outcomes.Has(row.want) || isNamed != (row.runs == 0) {
+				t.Errorf("%+v: exit code %d, %v\n%s", row, sum.ExitCode, sum.Outcomes, &text)
+			}
+		})
+	}
+}
+
 // This is what the wait misses: a failure that the next night does not see again is never announced. Its folder stays.
 func TestUnconfirmedFailureWaitsOneNight(t *testing.T) {
 	t.Parallel()
@@ -62,7 +116,10 @@ func TestUnconfirmedFailureWaitsOneNight(t *testing.T) {
 		}
 		return nil
 	}
-	wantNight(t, night(t, dir, 2, counting, traceOf("PING")), "0 new, 0 fixed, 0 open", 0)
+	second := night(t, dir, 2, counting, traceOf("PING"))
+	if wantNight(t, second, "0 new, 0 fixed, 0 open", 0); second.Outcomes.Steps[outcome.Lapsed] != 1 {
+		t.Errorf("the end of the wait is not counted: %v", second.Outcomes)
+	}
 	wantNight(t, night(t, dir, 3, failsOn(differs, "LPOS"), traceOf("PING")), "0 new, 0 fixed, 0 open", 0)
 	if runs.Load() != 12 || foldersOfUnclear(dir) != 1 {
 		t.Errorf("%d runs in the second night, and %d folders", runs.Load(), foldersOfUnclear(dir))

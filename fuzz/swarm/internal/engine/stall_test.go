@@ -86,6 +86,13 @@ func TestHangInRealTimeTakesThePlaceOfAStall(t *testing.T) {
 	}
 }
 
+func TestStallHidesNoFailureOfRealTime(t *testing.T) {
+	t.Parallel()
+	e := engineOf(nil, sound, false)
+	e.target = &stalling{failsOn(stalls, "ZADD"), failsOn(differs, "ZADD")}
+	wantNight(t, nightOf(t, t.TempDir(), 1, e, inVirtualTime(traceOf("ZADD k 1 a"))), "1 new, 0 fixed, 0 open", 1)
+}
+
 func TestStallIsSavedAndAcceptedByItsTrigger(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "baseline.txt")

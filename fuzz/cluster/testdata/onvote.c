@@ -1,0 +1,60 @@
+// Preloaded into Redis, this gives a replica the fault in $FAULT, which strikes when it reads its first vote:
+//
+//   slow   it ignores the votes of its first election
+//   slower it ignores those of two
+//   error  it refuses all writes
+//   crash  it fails an assertion, and with old-crash another one
+//   hang   it loops in virtual time, and waits for ever in real time
+//   stall  it waits for ever in virtual time only
+#include <dlfcn.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define CALL(type, name) ((type)dlsym(RTLD_DEFAULT, name))
+
+// Redis reads the first HEAD bytes of a packet, and then the rest. The offsets are those in the rest.
+enum { HEAD = 8, TYPE_OFFSET = 5, SENDER_OFFSET = 32, VOTE = 6 };
+// Elections are at least four seconds apart.
+enum { ONE_ELECTION_MS = 2000, TWO_ELECTIONS_MS = 7000 };
+
+static bool is(const char *name) {
+    const char *fault = getenv("FAULT");
+    return fault && strcmp(fault, name) == 0;
+}
+
+static void strike(void) {
+    bool is_virtual = getenv("SLOTDIFF_VIRTUAL_WORLD") != NULL;
+    if (is("error"))
+        CALL(int (*)(void *, const char *, ssize_t), "ACLSetUser")(*CALL(void **, "DefaultUser"), "-@write", -1);
+    if (is("crash") || is("old-crash"))
+        CALL(void (*)(const char *, const char *, int), "_serverAssert")(getenv("FAULT"), "cluster.c", 1);
+    for (volatile bool loops = is("hang") && is_virtual; loops;) {
+    }
+    while (is("hang") || (is("stall") && is_virtual))
+        pause();
+}
+
+static bool ignores_vote(void) {
+    static long long first;
+    long long now = CALL(long long (*)(void), "mstime")();
+    if (first == 0) {
+        first = now;
+        strike();
+    }
+    return (is("slow") && now - first < ONE_ELECTION_MS) || (is("slower") && now - first < TWO_ELECTIONS_MS);
+}
+
+ssize_t read(int fd, void *buffer, size_t size) {
+    static __typeof__(&read) next;
+    static int after_head = -1;
+    if (!next)
+        next = (__typeof__(&read))dlsym(RTLD_NEXT, "read");
+    ssize_t length = next(fd, buffer, size);
+    char *bytes = buffer;
+    if (fd == after_head && length > SENDER_OFFSET && bytes[TYPE_OFFSET] == VOTE && ignores_vote())
+        bytes[SENDER_OFFSET] = '?'; // no node has such an id
+    after_head = length == HEAD && memcmp(bytes, "RCmb", 4) == 0 ? fd : -1;
+    return length;
+}
