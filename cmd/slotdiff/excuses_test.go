@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/kballard/go-shellquote"
@@ -108,14 +107,10 @@ func (s excuseScene) variables(command string, fault excusetest.Fault) string {
 
 func TestExcuses(t *testing.T) {
 	t.Parallel()
-	var results sync.Map // several rows may have one scene
-	excusetest.Cross(t, excusetest.Redis, excuseScenes, func(t *testing.T, s excuseScene, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
-		once, _ := results.LoadOrStore(fmt.Sprint(s, kind, fault), sync.OnceValue(func() excusetest.Result { return s.run(t, kind, fault) }))
-		return once.(func() excusetest.Result)()
-	})
+	excusetest.Cross(t, excusetest.Redis, excuseScenes, excusetest.Once(runExcuseScene))
 }
 
-func (s excuseScene) run(t *testing.T, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
+func runExcuseScene(t *testing.T, s excuseScene, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
 	t.Helper()
 	dir, mustRun := withRedis(t)
 	flags, struck, once := referenceFlags[kind]+" --target cmd:./faulty --baseline baseline.txt --out results", filepath.Join(dir, "struck"), ""

@@ -15,7 +15,7 @@ func TestClusterKeepsAHangThatCameOnce(t *testing.T) {
 	t.Parallel()
 	dir, run := withRedis(t)
 	writeFaulty(t, dir, "ONLY_VIRTUAL=1 TRIGGER=FAILOVER FAULT=loop "+shellquote.Join("ONCE="+filepath.Join(dir, "struck")))
-	setuptest.Write(t, filepath.Join(dir, "a.schedule"), "cluster engine=virtual seed=1 nodes=4 masters=3 timeout=1000\n+0 failover host=n3\n")
+	setuptest.Write(t, filepath.Join(dir, "a.schedule"), "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=1000\n+0 failover host=n3\n")
 	run("fuzz cluster --oracle none --target cmd:./faulty --replay a.schedule --execs 1", 1, "n3 does not end its turn")
 }
 

@@ -40,8 +40,8 @@ import (
 // The replica n3 is elected in the last round, and has the fault of a cell. In the longer schedule, n4 is elected before that, once its master
 // has been stopped for a while.
 const (
-	oneElection  = "cluster engine=virtual seed=1 nodes=4 masters=3 timeout=1000\n" + lastRound
-	twoElections = "cluster engine=virtual seed=1 nodes=5 masters=3 timeout=1000\n+0 pause host=n1 ms=4000\n+4000 converge within=15000\n" + lastRound
+	oneElection  = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=1000\n" + lastRound
+	twoElections = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=1000\n+0 pause host=n1 ms=4000\n+4000 converge within=15000\n" + lastRound
 	lastRound    = "+0 behead slot=0\n+0 converge within=15000\n"
 	noElection   = "cluster engine=virtual seed=1 nodes=3 masters=3 timeout=1000\n"
 )
@@ -106,12 +106,7 @@ var scenes = map[string]scene{
 
 func TestExcuses(t *testing.T) {
 	t.Parallel()
-	r := newRedis(t)
-	var results sync.Map // several rows may have one scene
-	excusetest.Cross(t, excusetest.Cluster, scenes, func(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
-		once, _ := results.LoadOrStore(fmt.Sprint(s, kind, fault), sync.OnceValue(func() excusetest.Result { return r.runScene(t, s, kind, fault) }))
-		return once.(func() excusetest.Result)()
-	})
+	excusetest.Cross(t, excusetest.Cluster, scenes, excusetest.Once(newRedis(t).runScene))
 }
 
 // redis starts servers that take their fault from the directive syslog-ident.

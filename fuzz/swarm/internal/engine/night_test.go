@@ -56,7 +56,7 @@ func TestUnconfirmedFailureIsTriedInTheNextNight(t *testing.T) {
 func TestWaitingFailureThatShowsAgainIsConfirmed(t *testing.T) {
 	t.Parallel()
 	dir, target := t.TempDir(), oneIn(15, failsOn(differs, "LPOS"))
-	wantNight(t, night(t, dir, 1, target, traceOf("LPOS k a")), "0 new, 0 fixed, 0 open", 0)
+	wantNight(t, night(t, dir, 1, target, traceOf("LPOS k a", "PING")), "0 new, 0 fixed, 0 open", 0)
 	second := night(t, dir, 2, target, traceOf("PING"))
 	wantNight(t, second, "1 new, 0 fixed, 0 open", 1)
 	if g := second.Findings[0]; g.Confirmed != 1 || g.Times != 15+9 {

@@ -68,7 +68,7 @@ func TestStallWithoutAReferenceKeepsItsTrace(t *testing.T) {
 	t.Parallel()
 	e := stallingEngine(sound, failsOn(stalls, "ZADD"), false)
 	e.reference = nil
-	sum := nightOf(t, t.TempDir(), 1, e, inVirtualTime(traceOf("ZADD k 1 a")))
+	sum := nightOf(t, t.TempDir(), 1, e, inVirtualTime(traceOf("ZADD k 1 a", "PING")))
 	wantNight(t, sum, "0 new, 0 fixed, 0 open", 0)
 	if saved, err := trace.Read(sum.Findings[0].Path); err != nil || !saved.Steps[0].Is("ZADD") || sum.Findings[0].Outcome() != outcome.Undecided {
 		t.Errorf("%+v, %v", sum.Findings[0], err)
