@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -29,6 +30,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
@@ -40,10 +42,10 @@ import (
 // The replica n3 is elected in the last round, and has the fault of a cell. In the longer schedule, n4 is elected before that, once its master
 // has been stopped for a while.
 const (
-	oneElection  = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=1000\n" + lastRound
-	twoElections = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=1000\n+0 pause host=n1 ms=4000\n+4000 converge within=15000\n" + lastRound
+	oneElection  = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=500\n" + lastRound
+	twoElections = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=500\n+0 pause host=n1 ms=3000\n+3000 converge within=15000\n" + lastRound
 	lastRound    = "+0 behead slot=0\n+0 converge within=15000\n"
-	noElection   = "cluster engine=virtual seed=1 nodes=3 masters=3 timeout=1000\n"
+	noElection   = "cluster engine=virtual seed=1 nodes=3 masters=3 timeout=500\n"
 )
 
 // faults has a fault of testdata/onvote.c, or staysReplica, by the name of a node.
@@ -57,8 +59,8 @@ type scene struct {
 	schedule string
 	// reference and target are the other faults of each build.
 	reference, target faults
-	// firstRuns limits the fault of the cell to that many runs of the target.
-	firstRuns int32
+	// once limits the fault of the cell to the target's first run that has an election.
+	once bool
 	// drawn makes it a drawn schedule that invariants decide, and not a saved one.
 	drawn bool
 	// load, if not nil, changes each record as a busy machine would. No test can make the machine busy at the right moments.
@@ -67,8 +69,8 @@ type scene struct {
 	calm uint64
 	// accepts runs an earlier campaign without the fault of the cell, which updates the baseline, or files its bugs if there are nights.
 	accepts bool
-	// nights is how many campaigns share a directory of bugs. All but the first have a schedule without an election. With returns, firstRuns
-	// counts the runs of each night.
+	// nights is how many campaigns share a directory of bugs. All but the first have a schedule without an election. With returns, the
+	// fault comes once in each night.
 	nights  int
 	returns bool
 }
@@ -88,7 +90,7 @@ func busyRounds(r *record.Run) {
 
 var scenes = map[string]scene{
 	"plain":           {},
-	"once":            {firstRuns: 1},
+	"once":            {once: true},
 	"other-course":    {schedule: twoElections, reference: faults{"n4": staysReplica}},
 	"invariants-only": {drawn: true},
 	"busy-round":      {load: busyRounds},
@@ -100,8 +102,8 @@ var scenes = map[string]scene{
 	"after-fixed":     {schedule: twoElections, reference: faults{"n4": "old-crash"}},
 	"after-accepted":  {schedule: twoElections, target: faults{"n4": "error"}, accepts: true},
 	"after-open-bug":  {schedule: twoElections, target: faults{"n4": "old-crash"}, accepts: true, nights: 1},
-	"one-night":       {firstRuns: 1, nights: 2},
-	"each-night":      {firstRuns: 1, nights: 2, returns: true},
+	"one-night":       {once: true, nights: 2},
+	"each-night":      {once: true, nights: 2, returns: true},
 }
 
 func TestExcuses(t *testing.T) {
@@ -113,8 +115,8 @@ func TestExcuses(t *testing.T) {
 type redis struct {
 	oracle.Driver
 	found *feature.Server
-	// controls has the runs of a reference without faults in virtual time. They repeat exactly, and most trials need the same 21.
-	controls sync.Map
+	// runs has a *firstRun for each schedule in virtual time and its faults. Such a run repeats exactly, and the trials need thousands.
+	runs sync.Map
 }
 
 func newRedis(t *testing.T) *redis {
@@ -141,20 +143,58 @@ exec %s "$@"
 	return r
 }
 
-// build returns a watched driver. ofCell returns the fault of a new n3, or "".
-func (r *redis) build(others faults, ofCell func() string) oracle.Driver {
-	return triage.Watch(fuzztest.StartWith(r.Driver, func(ctx context.Context, spec oracle.NodeSpec, _ int) (oracle.Node, error) {
-		fault := others[spec.Name]
-		if spec.Name == "n3" {
-			fault = ofCell()
-		}
-		directive := [2]string{"syslog-ident", cmp.Or(fault, "none")}
-		if fault == staysReplica {
+// with returns a side whose nodes get the faults that a function returns.
+func (r *redis) with(side live.Side, faultOf func(node string) string) live.Side {
+	server := *side.New
+	server.Driver = register.BuildOf(server.Driver).Watch(fuzztest.StartWith(r.Driver, func(ctx context.Context, spec oracle.NodeSpec, _ int) (oracle.Node, error) {
+		directive := [2]string{"syslog-ident", cmp.Or(faultOf(spec.Name), "none")}
+		if directive[1] == staysReplica {
 			directive = [2]string{"cluster-replica-no-failover", "yes"}
 		}
 		spec.Directives = append(slices.Clip(spec.Directives), directive)
 		return r.Start(ctx, spec)
 	}))
+	side.Old, side.New = &server, &server
+	return side
+}
+
+// firstRun is locked while it runs. Its record is nil until it has ended without an error.
+type firstRun struct {
+	sync.Mutex
+	record *record.Run
+}
+
+// run is [live.Run] with some faults. It runs a schedule in virtual time only once.
+func (r *redis) run(ctx context.Context, s *sim.Schedule, side live.Side, opts live.Options, all faults) (*record.Run, error) {
+	side = r.with(side, func(node string) string { return all[node] })
+	if s.Engine != plan.Virtual {
+		return live.Run(ctx, s, side, opts)
+	}
+	entry, _ := r.runs.LoadOrStore(fmt.Sprint(string(marshal(s)), opts.NoRestart, all), new(firstRun))
+	first := entry.(*firstRun)
+	first.Lock()
+	defer first.Unlock()
+	if first.record == nil {
+		run, err := live.Run(ctx, s, side, opts)
+		if err != nil {
+			return run, err
+		}
+		first.record = run
+	}
+	own := *first.record
+	own.Rounds, own.Violations = slices.Clone(own.Rounds), slices.Clone(own.Violations)
+	return &own, nil
+}
+
+// runWithOneFault is [live.Run], in which only the first server that starts as n3 has a fault.
+func (r *redis) runWithOneFault(ctx context.Context, s *sim.Schedule, side live.Side, opts live.Options, fault string) (*record.Run, error) {
+	var spent atomic.Bool
+	return live.Run(ctx, s, r.with(side, func(node string) string {
+		if node != "n3" || spent.Swap(true) {
+			return ""
+		}
+		return fault
+	}), opts)
 }
 
 // faultIn returns the fault of a cell in the target's nth run. The value that a fault changes is the time to recover.
@@ -199,17 +239,9 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 	}
 	counted, schedule := new(churning), new(sim.Schedule)
 	must(schedule.UnmarshalText([]byte(text)))
-	isCalm := func() bool { return s.calm > 0 && counted.episodes.Load() <= s.calm }
-	var runs atomic.Int32
-	env := campaign.Env{Server: *r.found, OnlyNew: kind == refkind.OtherBuild}
-	env.Target = r.build(s.target, func() string {
-		if n := runs.Add(1); !isCalm() && (s.firstRuns == 0 || n <= s.firstRuns) {
-			return faultIn(fault, n)
-		}
-		return ""
-	})
+	env := campaign.Env{Target: triage.Watch(r.Driver), Server: *r.found, OnlyNew: kind == refkind.OtherBuild}
 	if kind.IsLive() {
-		env.Oracle = r.build(s.reference, func() string { return "" })
+		env.Oracle = triage.Watch(r.Driver)
 	}
 	collection, err := bugs.InMemory(false), error(nil)
 	if s.nights > 0 {
@@ -231,12 +263,25 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 	if s.drawn {
 		e.opts.Schedule, e.means.Virtual = nil, kind != refkind.OtherBuild // two builds both run all that is drawn for virtual time
 	}
-	e.run = func(ctx context.Context, next *sim.Schedule, side live.Side, opts live.Options) (*record.Run, error) {
+	var runs atomic.Int32
+	e.run = func(ctx context.Context, next *sim.Schedule, side live.Side, opts live.Options) (run *record.Run, err error) {
 		if s.drawn { // a drawn schedule takes long, and need not have an election
-			next = plan.InVirtualTime(schedule, 0)
+			next = schedule
 		}
-		run, err := r.run(ctx, next, side, opts, side.Reference && s.reference == nil)
-		if s.load != nil && !isCalm() {
+		isCalm := s.calm > 0 && counted.episodes.Load() <= s.calm
+		switch {
+		case side.Reference:
+			run, err = r.run(ctx, next, side, opts, s.reference)
+		case s.once && fault != "" && len(next.Events) > 0 && runs.Add(1) == 1:
+			run, err = r.runWithOneFault(ctx, next, side, opts, faultIn(fault, 1))
+		case s.once || fault == "" || isCalm:
+			run, err = r.run(ctx, next, side, opts, s.target)
+		default:
+			all := faults{"n3": faultIn(fault, runs.Add(1))}
+			maps.Copy(all, s.target)
+			run, err = r.run(ctx, next, side, opts, all)
+		}
+		if s.load != nil && !isCalm {
 			s.load(run)
 		}
 		return run, err
@@ -254,25 +299,6 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 		must(err)
 	}
 	return sum
-}
-
-// run is [live.Run], which it calls only once for each control.
-func (r *redis) run(ctx context.Context, s *sim.Schedule, side live.Side, opts live.Options, isControl bool) (*record.Run, error) {
-	key := fmt.Sprint(string(marshal(s)), opts.NoRestart)
-	if old, ok := r.controls.Load(key); ok && isControl {
-		return copyOf(old.(*record.Run)), nil
-	}
-	run, err := live.Run(ctx, s, side, opts)
-	if isControl && s.Engine == plan.Virtual && err == nil && run.Violations == nil {
-		r.controls.Store(key, copyOf(run))
-	}
-	return run, err
-}
-
-func copyOf(run *record.Run) *record.Run {
-	own := *run
-	own.Rounds = slices.Clone(run.Rounds)
-	return &own
 }
 
 // churning counts the episodes, and gives each the seed of a schedule that invariants decide. A saved schedule needs no seed.

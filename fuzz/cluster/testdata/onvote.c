@@ -15,7 +15,7 @@
 #define CALL(type, name) ((type)dlsym(RTLD_DEFAULT, name))
 
 // Redis reads the first HEAD bytes of a packet, and then the rest. The offsets are those in the rest.
-enum { HEAD = 8, TYPE_OFFSET = 5, SENDER_OFFSET = 32, VOTE = 6 };
+enum { HEAD = 8, TYPE_OFFSET = 5, EPOCH_OFFSET = 8, EPOCH_SIZE = 8, VOTE = 6 };
 // Elections are at least four seconds apart.
 enum { ONE_ELECTION_MS = 2000, TWO_ELECTIONS_MS = 7000 };
 
@@ -53,8 +53,8 @@ ssize_t read(int fd, void *buffer, size_t size) {
         next = (__typeof__(&read))dlsym(RTLD_NEXT, "read");
     ssize_t length = next(fd, buffer, size);
     char *bytes = buffer;
-    if (fd == after_head && length > SENDER_OFFSET && bytes[TYPE_OFFSET] == VOTE && ignores_vote())
-        bytes[SENDER_OFFSET] = '?'; // no node has such an id
+    if (fd == after_head && length >= EPOCH_OFFSET + EPOCH_SIZE && bytes[TYPE_OFFSET] == VOTE && ignores_vote())
+        memset(bytes + EPOCH_OFFSET, 0, EPOCH_SIZE); // a vote from an earlier epoch does not count
     after_head = length == HEAD && memcmp(bytes, "RCmb", 4) == 0 ? fd : -1;
     return length;
 }
