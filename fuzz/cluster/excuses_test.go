@@ -164,12 +164,14 @@ type firstRun struct {
 	record *record.Run
 }
 
-// run is [live.Run] with some faults. It runs a schedule in virtual time only once.
+// run is [live.Run] with some faults, and runs each schedule only once. Real time would make the result depend on the machine, so virtual time
+// without the stalls stands in for it.
 func (r *redis) run(ctx context.Context, s *sim.Schedule, side live.Side, opts live.Options, all faults) (*record.Run, error) {
-	side = r.with(side, func(node string) string { return all[node] })
 	if s.Engine != plan.Virtual {
-		return live.Run(ctx, s, side, opts)
+		s, all = plan.InVirtualTime(s, 0), maps.Clone(all)
+		maps.DeleteFunc(all, func(_, fault string) bool { return fault == "stall" })
 	}
+	side = r.with(side, func(node string) string { return all[node] })
 	entry, _ := r.runs.LoadOrStore(fmt.Sprint(string(marshal(s)), opts.NoRestart, all), new(firstRun))
 	first := entry.(*firstRun)
 	first.Lock()

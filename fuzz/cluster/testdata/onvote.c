@@ -4,8 +4,8 @@
 //   slower it ignores those of two
 //   error  it refuses all writes
 //   crash  it fails an assertion, and with old-crash another one
-//   hang   it loops in virtual time, and waits for ever in real time
-//   stall  it waits for ever in virtual time only
+//   hang   it loops
+//   stall  it waits for ever, in a call that virtual time does not take over
 #include <dlfcn.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -25,14 +25,13 @@ static bool is(const char *name) {
 }
 
 static void strike(void) {
-    bool is_virtual = getenv("SLOTDIFF_VIRTUAL_WORLD") != NULL;
     if (is("error"))
         CALL(int (*)(void *, const char *, ssize_t), "ACLSetUser")(*CALL(void **, "DefaultUser"), "-@write", -1);
     if (is("crash") || is("old-crash"))
         CALL(void (*)(const char *, const char *, int), "_serverAssert")(getenv("FAULT"), "cluster.c", 1);
-    for (volatile bool loops = is("hang") && is_virtual; loops;) {
+    for (volatile bool loops = is("hang"); loops;) {
     }
-    while (is("hang") || (is("stall") && is_virtual))
+    while (is("stall"))
         pause();
 }
 

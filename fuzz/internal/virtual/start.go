@@ -69,21 +69,24 @@ func prepend(env []string, name, first string) string {
 
 var errIgnoresLibrary = errors.New("it is not a dynamically linked server with Redis's event loop")
 
+// AwaitReady lets ctx end only the start in a probe. Any other server is known to join, so it has not stalled if a failed check has ended its run, or
+// if a busy machine has used up the driver's time.
 func (s *start) AwaitReady(ctx context.Context, addr netip.AddrPort, ended <-chan struct{}) error {
 	n, w := s.node, s.node.world
 	n.ended = ended
-	for n.server == nil && w.ctx.Err() == nil {
+	for waited := time.Duration(0); n.server == nil && w.ctx.Err() == nil; waited += realSlice {
 		select {
 		case <-ended:
 			return nil
-		case <-ctx.Done():
-			w.fail(ErrStalled)
 		default:
 		}
-		if isReadable(w.scheduler, realSlice) {
+		switch {
+		case isReadable(w.scheduler, realSlice):
 			n.server = w.admit(n)
-		} else if s.hasRealPort && accepts(ctx, addr) {
+		case s.hasRealPort && accepts(ctx, addr):
 			return errIgnoresLibrary
+		case s.hasRealPort && ctx.Err() != nil, waited >= busyFactor*w.config.TurnLimit:
+			w.fail(ErrStalled)
 		}
 	}
 	if !w.RunUntil(readyWithin, func() bool { return !n.Busy() }) {

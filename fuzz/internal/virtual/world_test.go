@@ -102,6 +102,18 @@ func TestPauseKillAndRestart(t *testing.T) {
 	}
 }
 
+// A check that fails cancels its run, perhaps while another task restarts a node.
+func TestCanceledRestartIsNoStall(t *testing.T) {
+	w := must(New(t.Context(), configOf(t, 1)))
+	defer w.Close()
+	n := must(w.Start(toy(t, "-rdynamic"), oracle.NodeSpec{Name: "a"}))
+	canceled, cancel := context.WithCancel(w.Context())
+	cancel()
+	if err := errors.Join(n.Restart(canceled), context.Cause(w.Context())); err != nil {
+		t.Error(err)
+	}
+}
+
 // The kernel closes a killed slotdiff's sockets just as Close does.
 func TestEndlessTurnStallsAndEndsWithTheWorld(t *testing.T) {
 	w := must(New(t.Context(), configOf(t, 1)))
