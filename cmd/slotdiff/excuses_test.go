@@ -58,7 +58,7 @@ var (
 		"one-night":         {commands: appendToExpiring, nights: 1, loops: true},
 		"each-night":        {commands: appendToExpiring, nights: 2, loops: true},
 		"blocks-one-night":  {commands: appendToExpiring, nights: 1},
-		"blocks-each-night": {commands: appendToExpiring, nights: 2, exit: outcome.ExitInconclusive},
+		"blocks-each-night": {commands: appendToExpiring, nights: 2},
 	}
 	referenceFlags = map[refkind.Kind]string{
 		refkind.OtherBuild: " --new --oracle cmd:./redis", refkind.Trusted: " --oracle cmd:./redis", refkind.Recorded: " --oracle recorded", refkind.None: " --oracle none",

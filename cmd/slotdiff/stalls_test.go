@@ -45,8 +45,8 @@ func TestNightKeepsTheTraceOfAStall(t *testing.T) {
 			t.Parallel()
 			dir, run := withRedis(t)
 			writeFaulty(t, dir, "ONLY_VIRTUAL=1 TRIGGER=STRLEN FAULT="+fault)
-			setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do STRLEN {b}k\n")
-			run("fuzz swarm --oracle none --target cmd:./faulty --bugs bugs --replay a.trace --execs 1 --out results", want.exit, want.text)
+			setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do PING\nmaster/c do PING\nmaster/c do STRLEN {b}k\n")
+			run("fuzz swarm --oracle none --target cmd:./faulty --bugs bugs --replay a.trace --execs 1 --max-reduce-time 1ms --out results", want.exit, want.text)
 			if setuptest.FilesWith(t, filepath.Join(dir, want.folder), "do STRLEN") == nil {
 				t.Errorf("no file in %s has the trace", want.folder)
 			}

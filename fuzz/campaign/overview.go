@@ -71,6 +71,11 @@ func (s *Summary) leftOut() (lines []string) {
 	if n := s.Outcomes.Steps.Waiting(); n > 0 && s.Bugs.UnclearDir() != "" {
 		lines = append(lines, fmt.Sprintf("failures that were not confirmed: %d; they wait in %s, and the next campaign tries them first", n, s.Bugs.UnclearDir()))
 	}
+	for _, g := range s.Findings {
+		if g.Outcome() == outcome.Undecided {
+			lines = append(lines, fmt.Sprintf("episodes in which the target stalls in virtual time only: %d; %s has an input", g.Count, g.Dir))
+		}
+	}
 	if s.Bugs != nil && s.Bugs.Unreadable > 0 {
 		lines = append(lines, fmt.Sprintf("files of bugs that cannot be read: %d; %s lists them", s.Bugs.Unreadable, s.Bugs.Index))
 		lines = append(lines, s.Bugs.Problems...)
