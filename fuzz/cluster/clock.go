@@ -15,7 +15,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
@@ -59,7 +58,7 @@ func (e *Engine) servers() (list []*live.Server) {
 
 // enableTurns says why not all servers can run in virtual time.
 func (e *Engine) enableTurns(ctx context.Context) error {
-	pair := virtual.Pair{Target: e.forProbe(ctx, e.target.New), TwoBuilds: e.referenceKind == refkind.OtherBuild, Required: true}
+	pair := virtual.Pair{Target: e.forProbe(ctx, e.target.New), Kind: e.referenceKind, Required: true}
 	if e.oracle.New != nil && e.oracle.New != e.target.New {
 		pair.Reference = e.forProbe(ctx, e.oracle.New)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -85,8 +86,9 @@ func (b *Build) Probe(ctx context.Context) (library string, err error) {
 type Pair struct {
 	// Reference is nil if there is none.
 	Target, Reference *Build
-	// TwoBuilds is set if the reference is another build of the target. Required is set if the target must then take turns as the reference does.
-	TwoBuilds, Required bool
+	Kind              refkind.Kind
+	// Required is set if the target must take turns when another build of it does.
+	Required bool
 }
 
 // Probed is the result of [Pair.Probe].
@@ -98,7 +100,7 @@ type Probed struct {
 	// Blamed is set if the target's reason must not let the campaign pass.
 	Blamed bool
 
-	twoBuilds bool
+	kind refkind.Kind
 }
 
 // ProbeRounds is how often the target must fail the probe before it is said to be unable to take turns.
@@ -107,7 +109,7 @@ const ProbeRounds = 3
 // Probe probes both builds. A failure of the target that a later round does not show is not the library's, which does the same in each run. It is
 // reported like one in real time, and neither costs the episodes their clock.
 func (p Pair) Probe(ctx context.Context) (got Probed) {
-	got.twoBuilds = p.TwoBuilds
+	got.kind = p.Kind
 	library, err := p.Target.Probe(ctx)
 	if p.Reference != nil {
 		_, got.Reference = p.Reference.Probe(ctx)
@@ -152,7 +154,7 @@ func enterStall(ctx context.Context, d oracle.Driver, err error) {
 // Why puts the reasons of both builds into one error. It is nil if both can take turns.
 func (p Probed) Why() error {
 	switch {
-	case p.Target != nil && p.Reference == nil && p.twoBuilds:
+	case p.Target != nil && p.Reference == nil && p.kind == refkind.OtherBuild:
 		return fmt.Errorf("%w; the target cannot: %w", clock.ErrOnlyTargetIsReal, p.Target)
 	case p.Target != nil:
 		return fmt.Errorf("%s%w", clock.CannotTakeTurns, p.Target)
@@ -191,7 +193,7 @@ func (p Pair) blames(ctx context.Context, target, reference error) bool {
 	switch {
 	case target == nil || ctx.Err() != nil:
 		return false
-	case !p.TwoBuilds || reference != nil:
+	case p.Kind != refkind.OtherBuild || reference != nil:
 		return isFatal(target) && !stops(reference)
 	}
 	return isFatal(target) || p.Required && p.Target.shouldTakeTurns(ctx, target)

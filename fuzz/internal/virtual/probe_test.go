@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -51,7 +52,7 @@ func TestWhoIsBlamedForTheProbe(t *testing.T) {
 			}
 			return b
 		}
-		got := Pair{Target: build(row.target), Reference: build(row.reference), TwoBuilds: row.twoBuilds, Required: true}.Probe(t.Context())
+		got := Pair{Target: build(row.target), Reference: build(row.reference), Kind: refkind.OfLive(row.twoBuilds), Required: true}.Probe(t.Context())
 		if (got.Why() == nil) != row.takesTurns || (got.Library != "") != row.takesTurns || got.Blamed != row.blamed || kept != row.kept {
 			t.Errorf("%s: %+v; passed on to triage: %t", name, got, kept)
 		}

@@ -49,7 +49,7 @@ func (e *Engine) chooseClocks(ctx context.Context) (draw.Clocks, error) {
 }
 
 func (e *Engine) probeClocks(ctx context.Context) virtual.Probed {
-	pair := virtual.Pair{Target: e.forProbe(ctx, e.opts.Target, e.target), TwoBuilds: e.referenceKind() == refkind.OtherBuild}
+	pair := virtual.Pair{Target: e.forProbe(ctx, e.opts.Target, e.target), Kind: e.referenceKind()}
 	pair.Required = !e.env.Baseline.Predates().Has(checks.SwarmAnswers)
 	if e.opts.Reference != nil {
 		pair.Reference = e.forProbe(ctx, e.opts.Reference, e.reference)
