@@ -48,7 +48,7 @@ var (
 		"random":        {commands: []string{"SADD {b}k a b c d e f g h", "SRANDMEMBER {b}k"}},
 		"after-wording": {commands: []string{"SET {b}k value", "GETRANGE {b}k 0 1"}, reworded: "GETRANGE {b}k x 1"},
 		"reshaped":      {commands: append([]string{"CLUSTER SETSLOT 1 STABLE"}, appendToExpiring...)},
-		"only-virtual":  {commands: []string{"LINDEX {b}k 0"}, trigger: "LINDEX", exit: outcome.ExitInconclusive},
+		"only-virtual":  {commands: []string{"PING", "PING", "LINDEX {b}k 0"}, trigger: "LINDEX", exit: outcome.ExitInconclusive},
 		"virtual-loop":  {commands: []string{"LINDEX {b}k 0"}, trigger: "LINDEX", loops: true},
 		"probe":         {commands: []string{"PING"}, trigger: "SRANDMEMBER", line: "fuzz swarm --replay probe.trace --execs 1", exit: outcome.ExitInconclusive},
 		"episodes-left": {commands: appendToExpiring, line: "run cluster/keyslot --swarm-episodes 2 --max-time 39s", exit: outcome.ExitNothing},
