@@ -73,13 +73,17 @@ func (p *proof) reproduced() bool { return p.trial.Hits+p.trial.Shared > 0 }
 
 // counts reports whether the failure has reproduced, and nothing excuses it.
 func (p *proof) counts() bool {
-	return p.outcome() == outcome.InheritedUnsafe || p.trial.Ruling == judge.Confirmed && p.trial.Hits > 0
+	o := p.outcome()
+	return o == outcome.InheritedUnsafe || p.trial.Ruling == judge.Confirmed && p.trial.Hits > 0 && o != outcome.Undecided
 }
 
 func (p *proof) isSmall() bool { return p.reduced || p.failure.Input.Steps() <= subject.FewSteps }
 
 // prove has the judge try a failure. If it does not reproduce, the engine's alternative inputs are tried.
 func (j traceRules) prove(ctx context.Context, f *subject.Failure) proof {
+	if j.situationOf(f).Plan().RealTimeFirst && !j.isOnlyListed(f) {
+		f = cmp.Or(j.hangInRealTime(ctx, f), f)
+	}
 	p := j.confirm(ctx, f, false)
 	if hints, ok := f.Evidence.(subject.Hints); ok && !p.reproduced() && !p.asSeen {
 		for _, other := range hints.Alternatives() {
@@ -89,6 +93,23 @@ func (j traceRules) prove(ctx context.Context, f *subject.Failure) proof {
 		}
 	}
 	return p
+}
+
+// hangInRealTime returns the hang that the input of a stall causes without slotdiff's library in the server, or nil. The hang then stands for
+// the stall in the register. Any other failure of that run gets a job of its own.
+func (j *job) hangInRealTime(ctx context.Context, stall *subject.Failure) *subject.Failure {
+	run, _ := j.run(ctx, stall.Input, subject.Request{Target: true, RealTime: true})
+	at := slices.IndexFunc(run.Failures, func(f *subject.Failure) bool { return f.Signature.Halts() })
+	for i, f := range run.Failures {
+		if i != at {
+			j.branch(ctx, f)
+		}
+	}
+	if at < 0 {
+		return nil
+	}
+	judge.Enter(j.format.Register, stall.Signature, outcome.Duplicate)
+	return run.Failures[at]
 }
 
 // reopeningRuns is how often the target runs an alternative to an input whose failure has been ruled inherited. An alternative exists to make a
@@ -158,6 +179,9 @@ func (j *job) observationOf(f *subject.Failure, reduced bool) judge.Observation 
 		o.Reduced, o.Fuzzed = reduced, reduced && f.Kind.IsFatal()
 		o.ByStack = j.reference == refkind.OtherBuild && j.bugs.IsStored()
 	}
+	if f == j.origin.Failure {
+		o.Waited = j.origin.waited
+	}
 	if f.Shared != "" {
 		o.Seen.Reference, o.Reduced = judge.Shown{Failure: f.Shared, Step: f.Step}, true
 	}
@@ -177,7 +201,7 @@ func classOf(f *subject.Failure) judge.Class {
 func (j *job) dutyOf(f *subject.Failure) judge.Duty {
 	switch {
 	case f.Kind == subject.VirtualOnly:
-		return judge.TakeTurns
+		return judge.DutyOfStall(j.inputReference())
 	case f.Mixed, j.reference == refkind.OtherBuild && !j.sidesRace():
 		return judge.Conform
 	case f.Kind.IsFatal() || f.Kind == subject.DataLoss:
