@@ -34,8 +34,8 @@ func (b *Baseline) Predates() checks.Set {
 	if b.usesBuiltIn() || b.file == "" && slices.ContainsFunc(b.own, unnumbered) {
 		out |= checks.Snapshots | checks.FuzzFacts
 	}
-	if len(b.own) == 0 { // a built-in list accepts nothing of fuzz cluster, and so has nothing to lose
-		out &^= checks.Storms
+	if len(b.own) == 0 { // a built-in list accepts nothing of fuzz cluster, no slow wait and no broken invariant, and so has nothing to lose
+		out &^= checks.Storms | checks.ShortWaits | checks.AllInvariants
 	}
 	if len(b.own) > 0 && !slices.ContainsFunc(b.own, func(d *known.Differences) bool { return !d.BeforeProbe }) {
 		out |= checks.Debug

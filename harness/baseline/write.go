@@ -182,19 +182,19 @@ func causeOf(keys []string) string {
 	return causekey.List(first.Theme, slices.Compact(members))
 }
 
-// entries returns the lines of an entry: one, and a second for what only hardened mode shows. Each counter gets a line without cases,
-// because the next run may show it in another.
+// entries returns the lines of an entry: one, and a second for what only hardened mode shows. A counter, and an invariant that is
+// always broken, get a line without cases, because the next run may show them in another.
 func (b *Baseline) entries(hits evidence.Hits) []known.Difference {
 	var others evidence.Hits
-	var counters []known.Difference
+	var anywhere []known.Difference
 	for _, h := range hits {
-		if h.Subject != causekey.Counter {
+		if h.Subject != causekey.Counter && h.Subject != causekey.AlwaysBroken {
 			others = append(others, h)
-		} else if !slices.ContainsFunc(counters, func(e known.Difference) bool { return e.Cause == h.Cause }) {
-			counters = append(counters, known.Difference{Cause: h.Cause, Reason: describe(h), Once: b.once})
+		} else if !slices.ContainsFunc(anywhere, func(e known.Difference) bool { return e.Cause == h.Cause }) {
+			anywhere = append(anywhere, known.Difference{Cause: h.Cause, Reason: describe(h), Once: b.once})
 		}
 	}
-	return append(b.listedEntries(others), counters...)
+	return append(b.listedEntries(others), anywhere...)
 }
 
 func (b *Baseline) listedEntries(hits evidence.Hits) (out []known.Difference) {

@@ -22,15 +22,31 @@ func (c *Conn) Invariants() (id string, err error) {
 
 // Check is [Conn.Invariants] for a server that is missing some commands: they are not sent, and the invariants that rest on them are
 // not checked. locked is set if the node asks for a password. id is empty without CLUSTER NODES.
+//
+// A violation does not end the check. The error has the text of the first, and wraps them all.
 func (c *Conn) Check(missing Missing) (id string, locked bool, err error) {
-	return c.check(missing, roleChanges)
+	id, locked, found := c.check(missing, roleChanges)
+	switch found = slices.DeleteFunc(found, func(err error) bool { return err == nil }); len(found) {
+	case 0:
+		return id, locked, nil
+	case 1:
+		return id, locked, found[0]
+	}
+	return id, locked, found
 }
+
+// violations are the errors of one check.
+type violations []error
+
+func (v violations) Error() string { return v[0].Error() }
+
+func (v violations) Unwrap() []error { return v }
 
 // roleChanges is how often a node may change its role during one check. Two allow for a failover that is undone at once.
 const roleChanges = 2
 
 // check starts over if the node changes its role between two queries, because a pipeline is not atomic.
-func (c *Conn) check(missing Missing, changesLeft int) (id string, locked bool, err error) {
+func (c *Conn) check(missing Missing, changesLeft int) (id string, locked bool, found violations) {
 	unless := func(m Missing, command ...string) []string {
 		if missing&m != 0 {
 			return []string{"PING"}
@@ -50,28 +66,25 @@ func (c *Conn) check(missing Missing, changesLeft int) (id string, locked bool, 
 		return "", true, nil
 	}
 	if err != nil || missing&NoClusterNodes != 0 {
-		return "", false, err
+		return "", false, violations{err}
 	}
 	if nodes := r[1]; nodes.IsError() {
 		if c.Refusal = string(nodes.Str); strings.HasPrefix(c.Refusal, "LOADING") { // it may have begun to load after the PING
 			return "", true, nil
 		}
-		return "", false, broken("CLUSTER NODES is refused: -%s", nodes.Str)
+		return "", false, violations{broken("CLUSTER NODES is refused: -%s", nodes.Str)}
 	}
-	self, err := ReadNodes(string(r[1].Str))
-	if err != nil {
-		return "", false, err
-	}
-	if err := checkRole(self, missing, r[2], string(r[3].Str)); err != nil {
+	self, found := readNodes(string(r[1].Str))
+	if wrong := checkRole(self, missing, r[2], string(r[3].Str)); wrong != nil {
 		if changesLeft > 0 && c.hasLeftRole(self.Role) {
 			return c.check(missing, changesLeft-1)
 		}
-		return "", false, err
+		found = append(found, wrong...)
 	}
 	if r[4].Int > 0 && missing&(NoKeys|NoCountKeysInSlot|NoGetKeysInSlot) == 0 {
-		err = c.checkKeys(self.Whole)
+		found = append(found, c.checkKeys(self.Whole))
 	}
-	return self.ID, false, err
+	return self.ID, false, found
 }
 
 // hasLeftRole reports whether CLUSTER NODES now gives the node another role.
@@ -80,8 +93,8 @@ func (c *Conn) hasLeftRole(role string) bool {
 	if err != nil {
 		return false
 	}
-	self, err := ReadNodes(nodes)
-	return err == nil && self.Role != role
+	self, _ := readNodes(nodes)
+	return self.Role != "" && self.Role != role
 }
 
 func (c *Conn) denies(reply resp.Value) bool {
@@ -92,21 +105,27 @@ func (c *Conn) denies(reply resp.Value) bool {
 // loading or a password, have error codes of their own.
 var excusable = lazyre.New(`(?i)unknown|max number of clients`)
 
-var errRefused = errors.New("the server has refused a query")
+// refusedQuery is a violation that asking again does not end.
+type refusedQuery struct{ error }
+
+func (r refusedQuery) Unwrap() error { return r.error }
 
 // query is [Conn.Pipeline] for the queries of the invariants. A server must not escape a check by refusing its query.
 func (c *Conn) query(cmds ...[]string) ([]resp.Value, error) {
 	replies, err := c.Pipeline(cmds...)
 	for i, r := range replies {
 		if c.Strict && err == nil && r.IsError() && bytes.HasPrefix(r.Str, []byte("ERR ")) && !excusable.Match(r.Str) {
-			return nil, errors.Join(broken("%s is refused: -%s", strings.Join(cmds[i][:min(2, len(cmds[i]))], " "), r.Str), errRefused)
+			return nil, refusedQuery{broken("%s is refused: -%s", strings.Join(cmds[i][:min(2, len(cmds[i]))], " "), r.Str)}
 		}
 	}
 	return replies, err
 }
 
-// checkRole compares the role in CLUSTER NODES with the replies to ROLE and INFO replication.
-func checkRole(self Self, missing Missing, role resp.Value, info string) error {
+// checkRole compares the role in CLUSTER NODES, if it has one, with the replies to ROLE and INFO replication.
+func checkRole(self Self, missing Missing, role resp.Value, info string) (found violations) {
+	if self.Role == "" {
+		return nil
+	}
 	reported := ""
 	if len(role.Elems) > 0 {
 		reported = string(role.Elems[0].Str)
@@ -117,15 +136,16 @@ func checkRole(self Self, missing Missing, role resp.Value, info string) error {
 	if self.MasterNoAddr && (reported == "master" || missing&NoRole != 0 && infoSays("master")) {
 		self.Role = "master"
 	}
+	if missing&NoRole == 0 && reported != self.Role {
+		found = violations{broken("ROLE says %q, CLUSTER NODES says %s", resp.Text(role), self.Role)}
+	}
 	switch {
-	case missing&NoRole == 0 && reported != self.Role:
-		return broken("ROLE says %q, CLUSTER NODES says %s", resp.Text(role), self.Role)
 	case missing&NoInfoReplication != 0 || infoSays(self.Role):
-		return nil
-	case missing&NoRole != 0:
-		return broken("INFO replication does not say role:%s, CLUSTER NODES does", self.Role)
+		return found
+	case missing&NoRole != 0 || found != nil:
+		return append(found, broken("INFO replication does not say role:%s, CLUSTER NODES does", self.Role))
 	default:
-		return broken("INFO replication does not say role:%s, ROLE does", self.Role)
+		return violations{broken("INFO replication does not say role:%s, ROLE does", self.Role)}
 	}
 }
 
@@ -165,7 +185,7 @@ func (c *Conn) Keys() ([]Key, error) {
 // A replica can receive keys between two queries, so only a mismatch that persists is a fault.
 func (c *Conn) checkKeys(allSlots bool) error {
 	err := c.compareKeys(allSlots)
-	for try := 1; try < 4 && errors.As(err, new(*Broken)) && !errors.Is(err, errRefused); try++ {
+	for try := 1; try < 4 && errors.As(err, new(*Broken)) && !errors.As(err, new(refusedQuery)); try++ {
 		err = c.compareKeys(allSlots)
 	}
 	return err

@@ -168,23 +168,34 @@ type Self struct {
 
 // ReadNodes reads the text of CLUSTER NODES and checks its invariants. The error is a *Broken.
 func ReadNodes(text string) (self Self, err error) {
+	self, found := readNodes(text)
+	if found != nil {
+		return Self{}, found[0]
+	}
+	return self, nil
+}
+
+// readNodes returns every violation, and as much of Self as the text has in a valid form.
+func readNodes(text string) (self Self, found violations) {
 	slots := map[string]string{} // by node id, as they are printed
 	noAddr := map[string]bool{}
-	owner := ""
+	owner, hasSelf := "", false
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
 		c, ok := SplitNodeLine(line)
 		if !ok {
-			return Self{}, broken("CLUSTER NODES: %q has %d fields, want at least 8", line, strings.Count(line, " ")+1)
+			found = append(found, broken("CLUSTER NODES: %q has %d fields, want at least 8", line, strings.Count(line, " ")+1))
+			hasSelf = hasSelf || strings.Contains(line, "myself")
+			continue
 		}
 		if strings.ContainsFunc(line, func(r rune) bool { return r < ' ' || r == 0x7f }) {
-			return Self{}, broken("CLUSTER NODES: control character in %q", line)
+			found = append(found, broken("CLUSTER NODES: control character in %q", line))
 		}
 		if !isID(c.ID) {
-			return Self{}, broken("CLUSTER NODES: %q is not an id of 40 digits and small letters", c.ID)
+			found = append(found, broken("CLUSTER NODES: %q is not an id of 40 digits and small letters", c.ID))
 		}
 		if err := checkAddress(c.Address, c.Flags); err != nil {
-			return Self{}, err
+			found = append(found, err)
 		}
 		slots[c.ID] = strings.Join(c.Ranges, " ")
 		noAddr[c.ID] = c.Has("noaddr")
@@ -192,9 +203,13 @@ func ReadNodes(text string) (self Self, err error) {
 			continue
 		}
 		if self.ID != "" {
-			return Self{}, broken("CLUSTER NODES: myself stands twice")
+			found = append(found, broken("CLUSTER NODES: myself stands twice"))
+			continue
 		}
-		self.ID, owner = c.ID, c.ID
+		owner, hasSelf = c.ID, true
+		if isID(c.ID) {
+			self.ID = c.ID
+		}
 		if c.ReplicaOf != "-" {
 			owner = c.ReplicaOf
 		}
@@ -204,15 +219,15 @@ func ReadNodes(text string) (self Self, err error) {
 		case c.Has("slave"):
 			self.Role = "slave"
 		default:
-			return Self{}, broken("CLUSTER NODES: myself is neither master nor slave: %q", line)
+			found = append(found, broken("CLUSTER NODES: myself is neither master nor slave: %q", line))
 		}
 	}
-	if self.ID == "" {
-		return Self{}, broken("CLUSTER NODES: no line is myself")
+	if !hasSelf {
+		found = append(found, broken("CLUSTER NODES: no line is myself"))
 	}
 	self.Whole = slots[owner] == "0-16383"
 	self.MasterNoAddr = self.Role == "slave" && noAddr[owner]
-	return self, nil
+	return self, found
 }
 
 // checkAddress validates "ip:port@cport[,hostname...]". The address may be absent for a node with the noaddr flag, for one that nodes.conf

@@ -29,7 +29,7 @@ type compatibility struct {
 	All               scorecard.Group
 	// Scope has sentences on what the table is made from.
 	Scope []string
-	// caveats are what the badge says of that.
+	// caveats are what the headline and the badge say of that.
 	caveats []string
 }
 
@@ -70,6 +70,9 @@ func caveatsOf(s *evidence.Summary, lacks []string) (caveats []string) {
 	if s.Unselected > 0 || s.Interrupted {
 		caveats = append(caveats, "selected cases")
 	}
+	if n := countUnscored(s); n > 0 {
+		caveats = append(caveats, plural(n, "case")+" left out")
+	}
 	if s.Progress.KeptCases > 0 {
 		caveats = append(caveats, "partly from earlier runs")
 	}
@@ -77,6 +80,28 @@ func caveatsOf(s *evidence.Summary, lacks []string) (caveats []string) {
 		caveats = append(caveats, plural(len(lacks), "feature")+" missing")
 	}
 	return caveats
+}
+
+// countUnscored counts the cases with answers that count neither for the target nor against it. Their reference has failed or has no
+// answer, or they could not run here.
+func countUnscored(s *evidence.Summary) (n int) {
+	for i := range s.Cases {
+		c := &s.Cases[i]
+		countsAgainst := c.NotRun || c.Outcomes.Has(outcome.Skipped) || c.Outcomes.Has(outcome.NewCase)
+		isCompared := c.Ruling == "" && (c.Verdict == verdict.Pass || c.Verdict == verdict.Known || c.Verdict == verdict.Fail)
+		if !countsAgainst && !isCompared {
+			n++
+		}
+	}
+	return n
+}
+
+// qualified adds the caveats to a score.
+func (c *compatibility) qualified(score string) string {
+	if c.caveats == nil {
+		return score
+	}
+	return score + " (" + strings.Join(c.caveats, ", ") + ")"
 }
 
 func missingFeatures(s *evidence.Summary) (names []string) {
@@ -98,7 +123,7 @@ func (p *pageData) Compatibility() *compatibility { return compatibilityOf(p.Sum
 
 // Headline states the score.
 func (c *compatibility) Headline() string {
-	return fmt.Sprintf("%d of %d answers (%s) equal those of %s", c.All.Same, c.All.Total(), c.All.Percent(), c.Reference)
+	return c.qualified(fmt.Sprintf("%d of %d answers (%s) equal those of %s", c.All.Same, c.All.Total(), c.All.Percent(), c.Reference))
 }
 
 // Statuses lists the columns that count commands.
@@ -135,10 +160,7 @@ func Compatibility(s *evidence.Summary) []evidence.File {
 
 // badge has the form that an endpoint badge of shields.io reads.
 func (c *compatibility) badge() []byte {
-	message := fmt.Sprintf("%s of %d answers", c.All.Percent(), c.All.Total())
-	if c.caveats != nil {
-		message += " (" + strings.Join(c.caveats, ", ") + ")"
-	}
+	message := c.qualified(fmt.Sprintf("%s of %d answers", c.All.Percent(), c.All.Total()))
 	text, _ := json.MarshalIndent(map[string]any{ // strings and numbers cannot fail
 		"schemaVersion": 1, "label": "same as " + c.Reference, "message": message, "color": "blue",
 	}, "", "  ")

@@ -89,7 +89,7 @@ func sentence(h evidence.Hit, change bool) string {
 	case h.Data != "":
 		aspect, values, _ := strings.Cut(h.Data, ", ")
 		return fmt.Sprintf("The data differs in %s, %s", prose(aspect), code(values))
-	case h.Subject == "" || h.Follows:
+	case h.Subject == "" || h.Subject == causekey.AlwaysBroken || h.Follows:
 		return code(h.Title)
 	case strings.HasPrefix(k.Got, causekey.LacksFields):
 		return fmt.Sprintf("%s %slacks %s", subject, now, code(h.Want))

@@ -17,6 +17,14 @@ import (
 // scored reports whether a run is shown with the score of its profiles. One case has no score worth a table.
 func scored(s *evidence.Summary) bool { return len(s.Profiles) > 0 && len(s.Cases) > 1 }
 
+// profileHeading heads the column of the profiles, and says if their rows lack cases.
+func profileHeading(s *evidence.Summary) string {
+	if s.Unselected > 0 || s.Progress.KeptCases > 0 || s.Interrupted {
+		return "profile (selected cases)"
+	}
+	return "profile"
+}
+
 // nextHeading heads the column of [next].
 func nextHeading(sum *evidence.Summary) string {
 	if !slices.ContainsFunc(sum.Profiles, func(s evidence.Score) bool { return next(sum, s) != "" }) {
@@ -67,15 +75,16 @@ func scoreText(s *evidence.Summary, opts Options) string {
 
 // scoreInWords is the score with the words of the result in place of verdicts.
 func scoreInWords(s *evidence.Summary, width int) string {
-	rows, words := scoreRows(s), wordsIn(s)
+	const longestProfile = 9
+	rows, words, heading := scoreRows(s), wordsIn(s), profileHeading(s)
 	line := func(name string, cell func(outcome.Word) any, next string) string {
-		cells := []string{fmt.Sprintf("%-9s", name)}
+		cells := []string{fmt.Sprintf("%-*s", max(len(heading), longestProfile), name)}
 		for _, w := range words {
 			cells = append(cells, fmt.Sprintf("%*v", len(w), cell(w)))
 		}
 		return ansi.Truncate(strings.TrimSpace(strings.Join(append(cells, next), "  ")), width, "…")
 	}
-	lines := []string{faint.Render(line("profile", func(w outcome.Word) any { return w }, nextHeading(s)))}
+	lines := []string{faint.Render(line(heading, func(w outcome.Word) any { return w }, nextHeading(s)))}
 	for _, row := range rows {
 		lines = append(lines, line(row.Name, func(w outcome.Word) any { return row.Counts[w] }, row.Next))
 	}
@@ -89,7 +98,7 @@ func scoreMarkdown(s *evidence.Summary) string {
 	}
 	var b strings.Builder
 	words := wordsIn(s)
-	b.WriteString("\n| profile |")
+	fmt.Fprintf(&b, "\n| %s |", profileHeading(s))
 	for _, w := range words {
 		fmt.Fprintf(&b, " %s |", w)
 	}
@@ -109,6 +118,9 @@ type scoreView struct {
 	tally
 	Next string
 }
+
+// ProfileHeading is [profileHeading].
+func (p *pageData) ProfileHeading() string { return profileHeading(p.Summary) }
 
 func scoreRows(s *evidence.Summary) (rows []scoreView) {
 	for _, p := range s.Profiles {

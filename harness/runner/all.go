@@ -21,7 +21,7 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 	if cfg.Proven == nil {
 		cfg.Proven = new(Proven)
 	}
-	cfg.inSuite = true
+	cfg.inSuite, cfg.reporters = true, new(reporters)
 	attempt := func(ctx context.Context, c *scenario.Case, starts suite.Gate, retry bool) *verdict.Result {
 		own := cfg
 		own.starts = starts

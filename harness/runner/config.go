@@ -112,6 +112,9 @@ type Config struct {
 	// asked is set if the judge runs the oracle alone. It then gets the checks at the end even if it departs from the recording.
 	asked          bool
 	despiteMissing bool // see [Probed.TryAnyway]
+	// reporters is nil outside a suite. reportsNoBreach is set in a rerun that only samples a value. See always_broken.go.
+	reporters       *reporters
+	reportsNoBreach bool
 	// leftOut are the lines of the steps that two builds repeat a case without, and repeats counts how often they have. judgesEnd is set if
 	// the final state counts even after a difference.
 	leftOut   []int

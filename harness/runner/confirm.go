@@ -49,7 +49,11 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 		}
 	}
 	trial.AsRecorded = !trial.Own && cfg.referenceKind() != refkind.OtherBuild && !isForeign(c, cfg.Oracle)
-	trial.Reference = func(ctx context.Context) *verdict.Result { return Run(ctx, cfg.whole(c), cfg.referenceAlone(c)) }
+	trial.Reference = func(ctx context.Context) *verdict.Result {
+		alone := cfg.referenceAlone(c)
+		alone.reportsNoBreach = false // a control shows all that the reference has
+		return Run(ctx, cfg.whole(c), alone)
+	}
 	trial.Target = func(ctx context.Context) *verdict.Result {
 		alone, own := cfg.whole(c), cfg
 		alone.Header.TargetOnly = true
@@ -130,7 +134,7 @@ func (cfg Config) takesSnapshots() bool {
 // referenceAlone returns the configuration that runs a case on the oracle, with the same input as in a run on both sides.
 func (cfg Config) referenceAlone(c *scenario.Case) Config {
 	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: Strict, Omit: cfg.Omit, OldChecks: cfg.OldChecks, starts: cfg.starts}
-	alone.Unrecorded, alone.SkipEnd, alone.asked = cfg.Unrecorded, cfg.SkipEnd, true
+	alone.Unrecorded, alone.SkipEnd, alone.asked, alone.reportsNoBreach = cfg.Unrecorded, cfg.SkipEnd, true, true
 	if cfg.referenceKind() == refkind.OtherBuild {
 		alone = alone.against(refkind.OtherBuild)
 		alone.Probed, alone.leftOut = cfg.Probed, cfg.leftOut

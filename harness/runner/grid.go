@@ -40,7 +40,7 @@ func (r *run) addGrids() {
 		}
 		differing := matrix.Differing(want, got)
 		markRow(&res.Grids[len(res.Grids)-1], cells, want, got, differing, res.OutcomeOf(step))
-		if r.scores() {
+		if r.scores() && !r.cfg.despiteMissing {
 			r.scoreRow(step, cells, want, got)
 		}
 		if step.Verdict == verdict.Fail && len(differing) > 0 && len(res.Singles) < maxSingles {

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
@@ -50,6 +51,9 @@ func (p *Probed) common() feature.Server {
 	}
 	return out
 }
+
+// spares reports whether the baseline predates a check. p may be nil.
+func (p *Probed) spares(check checks.Set) bool { return p != nil && p.Spared.Has(check) }
 
 // isPair reports whether the sides are two builds. They are always set up alike, though not always as Redis would be.
 func (p *Probed) isPair() bool { return p != nil && p.Reference != nil }

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
@@ -52,7 +53,8 @@ func (r *run) execution(ctx context.Context) execute.Config {
 	out := execute.Config{
 		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, Reference: cfg.referenceKind(), RetryPing: cfg.Again != nil,
 		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts, Strict: cfg.Probed != nil && !cfg.OldChecks,
-		LeftOut: cfg.leftOut, TargetFirst: judge.TargetFirst(ctx),
+		LeftOut: cfg.leftOut, TargetFirst: judge.TargetFirst(ctx), WholeWaits: cfg.Probed.spares(checks.ShortWaits),
+		AlwaysBroken: cfg.alwaysBroken(), FirstInvariantOnly: cfg.Probed.spares(checks.AllInvariants),
 	}
 	if matrix.IsSheet(r.c.Case) {
 		out.ReferenceBugs = cfg.referenceBugs(ctx, r.c.Case)

@@ -67,6 +67,9 @@ type run struct {
 	judge    *compare.Judge
 	facts    *state.Comparison // of the last full snapshot
 	res      *verdict.Result
+	// replacedLines are those of the steps that the builder has answered for the target. breachLines are those of the steps that passed, and
+	// have then failed for an invariant that is always broken.
+	replacedLines, breachLines []int
 }
 
 // Run runs c and returns its result. It has no error: any problem with the case, a server or the harness becomes a verdict with a cause.
@@ -178,6 +181,7 @@ func runOnce(ctx context.Context, p prepared, cfg Config) *verdict.Result {
 	r.res.Facts.Add(outcome.Denied, r.sides.Denied())
 	r.res.Facts.Add(outcome.Unavailable, r.sides.Unchecked())
 	r.judge.Conclude(r.referenceLacks())
+	r.reportBreaches()
 	return r.finish()
 }
 
@@ -188,7 +192,7 @@ const endAllowance = 60 * time.Second
 // runSteps executes the steps until one ends the case.
 func (r *run) runSteps(ctx context.Context) {
 	deadline := r.c.Deadline()
-	if r.foreign || r.judge.HasAlternatives() {
+	if r.foreign || r.judge.HasAlternatives() || r.cfg.referenceKind() == refkind.OtherBuild {
 		deadline *= foreignSlowdown
 	}
 	ctx, cancel := r.sides.Within(ctx, deadline)
@@ -220,6 +224,7 @@ func (r *run) runSteps(ctx context.Context) {
 		if r.judge.Over() {
 			return
 		}
+		r.sides.NoteReported(step)
 	}
 	r.judge.Reaches(number + 1) // the checks after the last step
 }
@@ -236,6 +241,9 @@ func (r *run) step(ctx context.Context, phase string, st *Reading) (*verdict.Ste
 func (r *run) lockstep(ctx context.Context, phase string, st *Reading) (*verdict.Step, compare.Observed) {
 	step, remarks := r.sides.Step(ctx, phase, st)
 	seen := compare.Observed{Unreadable: remarks.Unreadable, Impossible: remarks.Impossible, LastLogLine: remarks.LastLogLine, Needs: remarks.Needs}
+	if remarks.Replaced {
+		r.replacedLines = append(r.replacedLines, step.Line)
+	}
 	seen.Unbuilt, seen.ReferenceUnbuilt = r.builders[verdict.Target].Failure(), r.builders[verdict.Oracle].Failure()
 	if b := r.builders[verdict.Target]; b != nil && r.cfg.Explore && step.Oracle != nil {
 		b.Align(step)

@@ -24,7 +24,7 @@ import (
 
 // scores reports whether the answers of the run are the target's own, and are held to those of an authority.
 func (r *run) scores() bool {
-	return r.cfg.inSuite && r.cfg.probedTarget() && r.cfg.referenceKind() != refkind.OtherBuild && !r.cfg.despiteMissing && !r.c.Header.TargetOnly && !r.traits.Mixed
+	return r.cfg.inSuite && r.cfg.probedTarget() && r.cfg.referenceKind() != refkind.OtherBuild && !r.c.Header.TargetOnly && !r.traits.Mixed
 }
 
 // score sets [verdict.Step].Score and [verdict.Result].Skipped. It follows addGrids, which has counted the cells.
@@ -33,7 +33,10 @@ func (r *run) score() {
 		return
 	}
 	sheet, res := matrix.SheetOf(r.c.Case), r.res
-	end := r.scoreSteps()
+	var end *verdict.Step
+	if !r.cfg.despiteMissing {
+		end = r.scoreSteps()
+	}
 	for _, st := range r.c.Steps {
 		lacks, applies := r.lacksFor(st)
 		switch {
@@ -42,6 +45,8 @@ func (r *run) score() {
 			for name, n := range r.planned(sheet, st) {
 				res.Skipped.Add(name, outcome.Score{Skipped: n})
 			}
+		case r.cfg.despiteMissing: // it runs only because there is a baseline
+			r.scoreUnreached(&res.Skipped, sheet, st)
 		case res.Unreached == outcome.TargetLacks && len(res.Steps) == 0, lacks != 0 && len(res.Steps) > 0:
 			r.scoreUnreached(&res.Skipped, sheet, st)
 		case res.NotRun && len(res.Steps) > 0 && st.Step.Line > cmp.Or(end, &res.Steps[len(res.Steps)-1]).Line: // its set-up has failed
@@ -62,19 +67,22 @@ func (r *run) scoreSteps() (end *verdict.Step) {
 		case end != nil || !found || step.Target == nil:
 			step.Score = nil
 		case verb.Has[*verb.Row](r.c.Steps[at]):
-			if step.Faulty() || step.Verdict == verdict.Fail && i == len(r.res.Steps)-1 {
+			if !r.hasPassed(step) && (step.Faulty() || step.Verdict == verdict.Fail && i == len(r.res.Steps)-1) {
 				end = step
 			}
 		default:
-			if step.Verdict != verdict.Pass {
+			if !r.hasPassed(step) {
 				end = step
 			}
-			if request := r.request(r.c.Steps[at]); request != nil && (end != nil || !r.onlyPrepares(r.c.Steps[at])) {
-				r.scoreStep(step, request)
-			}
+			r.scoreStep(step, r.c.Steps[at])
 		}
 	}
 	return end
+}
+
+// hasPassed reports whether a step had passed when the case went on from it.
+func (r *run) hasPassed(step *verdict.Step) bool {
+	return step.Verdict == verdict.Pass || slices.Contains(r.breachLines, step.Line)
 }
 
 // lacksFor returns the features of a step's conditions that the target lacks, and whether the step would run if it had them.
@@ -164,13 +172,18 @@ func nameOf(request []scenario.Word) string {
 	return verb.CommandName(request)
 }
 
-func (r *run) scoreStep(step *verdict.Step, request []scenario.Word) {
-	want, got := step.Reference(), step.Target.Lines
+// scoreStep counts the answer to a step that is no row. A step of the set-up counts only if the server's own answer to it differs.
+func (r *run) scoreStep(step *verdict.Step, st *Reading) {
+	request, want, got := r.request(st), step.Reference(), step.Target.Lines
+	same, isReplaced := r.hasPassed(step) || slices.Equal(want, got), slices.Contains(r.replacedLines, step.Line)
+	if request == nil || r.onlyPrepares(st) && (same || isReplaced) {
+		return
+	}
 	row := rowFor(nameOf(request), want)
 	if row == "" {
 		return
 	}
-	if step.Target.Unexecuted != "" {
+	if step.Target.Unexecuted != "" || isReplaced {
 		step.Score.Add(row, outcome.Score{Unreached: 1})
 		return
 	}
@@ -182,8 +195,9 @@ func (r *run) scoreStep(step *verdict.Step, request []scenario.Word) {
 	if seen.Unknown {
 		row = command
 	}
-	switch same := step.Verdict == verdict.Pass || slices.Equal(want, got); {
+	switch {
 	case same && seen.Unknown: // the reference lacks it too
+	case step.Outcome == outcome.Overridden: // it was not compared
 	case same:
 		step.Score.Add(row, outcome.Score{Same: 1})
 	default:

@@ -207,6 +207,9 @@ func (s *sampler) try(ctx context.Context, o judge.Observation, plan confirm.Pla
 	if !s.seen.Cause.Kind.OfOracle() {
 		in.Register, in.Name = s.format.Register, s.seen.Input.Name()
 	}
+	if trial, ok := judge.Unprobed(ctx, in, o); ok {
+		return trial
+	}
 	policy := plan.Policy(s.opts.Times)
 	if plan.OneHitIfLong && s.seen.Input.Steps() > subject.FewSteps && !s.format.Given { // a given input is not reduced
 		policy.Round = 1

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
+	"sync"
 )
 
 // lineTable is what the debug information of an ordinary build says about its lines. Nothing in its profile has run.
@@ -13,19 +14,27 @@ type lineTable struct {
 	Profile
 	// addresses has the beginnings of a line's statements, in each place where its code was inlined.
 	addresses map[*Line][]uint64
+	// symbols has the names of the functions by their addresses, while a unit is read whose other entries are in a .dwo file.
+	symbols map[uint64]string
 }
 
 // readLineTable returns an empty table for a program that has none. Go's runtime would not survive a probe, so its programs count as such.
 func readLineTable(program string) (*lineTable, error) {
-	t := &lineTable{Profile{}, map[*Line][]uint64{}}
+	t := &lineTable{Profile: Profile{}, addresses: map[*Line][]uint64{}}
 	f, err := elf.Open(program)
 	if err != nil {
 		return t, err
 	}
 	defer f.Close()
-	if f.Section(".debug_line") == nil || f.Section(".go.buildinfo") != nil {
+	if f.Section(".go.buildinfo") != nil {
 		return t, nil
 	}
+	if f.Section(".debug_line") == nil {
+		if f = linkedDebugFile(program, f); f == nil {
+			return t, nil
+		}
+	}
+	symbols := sync.OnceValue(func() map[uint64]string { return functionSymbols(f) })
 	data, err := f.DWARF()
 	if err != nil {
 		return t, err
@@ -37,7 +46,10 @@ func readLineTable(program string) (*lineTable, error) {
 			return t, err
 		}
 		switch e.Tag {
-		case dwarf.TagCompileUnit, dwarf.TagPartialUnit:
+		case dwarf.TagCompileUnit, dwarf.TagPartialUnit, dwarf.TagSkeletonUnit:
+			if t.symbols = nil; isSplit(e) {
+				t.symbols = symbols()
+			}
 			if files, err = t.addUnit(data, e); err != nil {
 				return t, err
 			}
@@ -87,6 +99,10 @@ func (t *lineTable) addSequence(rows []dwarf.LineEntry, end uint64) {
 		if row.IsStmt && row.Line > 0 && row.File != nil && row.Address < end {
 			line := t.file(row.File.Name).addLine(row.Line, "", 0)
 			t.addresses[line] = append(t.addresses[line], row.Address)
+			if name := t.symbols[row.Address]; name != "" {
+				delete(t.symbols, row.Address) // later rows at this address may be of inlined code
+				t.file(row.File.Name).addFunction(name, row.Line, 0)
+			}
 		}
 	}
 }

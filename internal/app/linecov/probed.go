@@ -1,6 +1,7 @@
 package linecov
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,7 +96,8 @@ func (b *Base) ownProgram(ctx context.Context, programs []string) (best string, 
 	case unreadable != nil:
 		return "", nil, unreadable
 	}
-	return "", nil, errors.New("the target has no line table for this work tree; build C, C++ or Rust with -g1 or more, and do not strip it")
+	return "", nil, errors.New("the target has no line table for this work tree; build C, C++ or Rust with -g1 or more, and do not strip it, " +
+		"or keep its separate debug file next to it")
 }
 
 // keep leaves only the files of a work tree, under their paths in it. A program that was built in another directory has other paths, so such a
@@ -141,7 +143,7 @@ func (p *Probed) Coverage() *evidence.Coverage {
 	if err == nil && servers == 0 {
 		err = errors.New("no server has taken them, perhaps because the system forbids writing to a program's code")
 	}
-	if err != nil {
+	if err := cmp.Or(p.set.Harm(), err); err != nil {
 		return &evidence.Coverage{Probes: true, Error: err.Error()}
 	}
 	changes := p.changes

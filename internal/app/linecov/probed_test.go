@@ -97,7 +97,11 @@ func TestProbes(t *testing.T) {
 		t.Fatal(err)
 	}
 	negative := evidence.Gap{File: "lib/helper.c", Function: "helper", Lines: []int{4}}
-	for _, flags := range []string{"-O0 -g1 -no-pie", "-O3 -g -flto", "-O1 -gdwarf-4 -ffile-prefix-map=" + root + "=/elsewhere"} {
+	for _, flags := range []string{
+		"-O0 -g1 -no-pie", "-O3 -g -flto", "-O1 -gdwarf-4 -ffile-prefix-map=" + root + "=/elsewhere",
+		"-O1 -g -gsplit-dwarf", "-O1 -gdwarf-4 -gsplit-dwarf",
+		"-O1 -g && objcopy --only-keep-debug program program.debug && objcopy --strip-all --add-gnu-debuglink=program.debug program",
+	} {
 		set, err := probes.New(t.Context(), t.TempDir())
 		if err != nil {
 			t.Fatal(err)

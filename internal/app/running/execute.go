@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
 	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
@@ -50,6 +51,7 @@ type executed struct {
 
 // execute is the third phase. It runs the cases, with the fuzzers beside them, and then whatever else needs a server.
 func execute(ctx context.Context, r *opened) *executed {
+	ctx = probes.With(ctx, r.search.Probes()) // the judge asks whether they have caused a failure
 	e := &executed{out: r.printHead(ctx)}
 	if r.replay != nil && r.replay.before != nil {
 		e.out.Note(r.replay.before(ctx, r.suite))

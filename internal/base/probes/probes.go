@@ -1,7 +1,7 @@
 // Package probes finds out which addresses an ordinary build of a server executes. A preloaded library gives each a breakpoint that removes
 // itself. Choosing the addresses is left to internal/app/linecov.
 //
-// The first servers only show which programs they consist of. Those that start after [Set.Arm] have the probes.
+// The first servers only show which programs they consist of, and whether a breakpoint works in them. Those that start after [Set.Arm] have the probes.
 package probes
 
 import (
@@ -37,6 +37,9 @@ type Set struct {
 	original map[uint64]uint8
 	// watches numbers the tables of [Set.Watch].
 	watches atomic.Uint32
+	// trials has the tables of [Set.Cause], and caused the failures that it has put down to the probes. harm describes the first.
+	trials, caused sync.Map
+	harm           atomic.Pointer[error]
 
 	mu sync.Mutex
 	// watched has the hits of the watches that have ended, and watchedServers counts their servers.
@@ -106,13 +109,17 @@ func In(ctx context.Context) *Set {
 
 // Env returns the environment of a server, given its usual one. If ctx comes from [Set.Watch], the server reports to that watch. s may be nil.
 func (s *Set) Env(ctx context.Context, usual []string) []string {
-	if s == nil || s.off.Load() {
+	if s == nil {
+		return usual
+	}
+	watched := runenv.Of(ctx).ProbeTable
+	if _, isTrial := s.trials.Load(watched); s.off.Load() && !isTrial {
 		return usual
 	}
 	table := s.table(0)
 	if s.inert {
 		table = s.table(emptyTable)
-	} else if watched := runenv.Of(ctx).ProbeTable; watched != "" {
+	} else if watched != "" {
 		table = watched
 	}
 	// A sanitizer's runtime insists on being the first library, unless it is told otherwise.
@@ -137,15 +144,32 @@ var code = lazyre.New(`(?m)^\S+ r.xp \S+ \S+ \d+ +(/.*)$`)
 
 // Programs returns the executables and libraries that the servers so far have started with, those of their wrappers too.
 func (s *Set) Programs() (paths []string) {
-	entries, _ := os.ReadDir(s.dir) // what cannot be read names no program
-	for _, e := range entries {
-		if !strings.Contains(e.Name(), ".maps-") {
-			continue
-		}
-		text, _ := os.ReadFile(filepath.Join(s.dir, e.Name()))
-		for _, m := range code.FindAllStringSubmatch(string(text), -1) {
+	for _, text := range s.mappings() {
+		for _, m := range code.FindAllStringSubmatch(text, -1) {
 			paths = append(paths, m[1])
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(paths)))
+}
+
+// trialFailed is the line that preload/probe.c adds to the mappings of a process in which a breakpoint does not work.
+const trialFailed = "the trial has failed\n"
+
+// hasFailedTrial reports whether a breakpoint has not worked in a process with a program.
+func (s *Set) hasFailedTrial(program string) bool {
+	return slices.ContainsFunc(s.mappings(), func(text string) bool {
+		return strings.Contains(text, trialFailed) && strings.Contains(text, " "+program+"\n")
+	})
+}
+
+// mappings returns what each process so far has left.
+func (s *Set) mappings() (texts []string) {
+	entries, _ := os.ReadDir(s.dir) // what cannot be read names no program
+	for _, e := range entries {
+		if strings.Contains(e.Name(), ".maps-") {
+			text, _ := os.ReadFile(filepath.Join(s.dir, e.Name()))
+			texts = append(texts, string(text))
+		}
+	}
+	return texts
 }

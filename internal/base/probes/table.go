@@ -3,6 +3,7 @@ package probes
 import (
 	"debug/elf"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -40,6 +41,9 @@ func (s *Set) table(number uint32) string {
 
 // Arm gives later servers probes on some lines of a program.
 func (s *Set) Arm(program string, lines []Line) error {
+	if s.hasFailedTrial(program) {
+		return errors.New("a trial breakpoint does not work in the target, as under Valgrind or in a sandbox")
+	}
 	f, err := elf.Open(program)
 	if err != nil {
 		return err

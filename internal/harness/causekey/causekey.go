@@ -52,6 +52,8 @@ const (
 	Snapshot = "snapshot"
 	// Counter is the subject of a number that two builds count differently, and the text of its step.
 	Counter = "counter"
+	// AlwaysBroken is the subject of an invariant that one case reports for all. It is no part of the key.
+	AlwaysBroken = "always broken"
 	// HookDeclines begins the set-up failure for a topology that the server cannot have.
 	HookDeclines = "the topology hook declines"
 	// InReference ends the key of a missing feature or a failed set-up, if of two builds only the reference has that.

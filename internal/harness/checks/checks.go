@@ -3,7 +3,7 @@
 package checks
 
 // Set holds checks.
-type Set uint16
+type Set uint32
 
 // These are the checks that came after the first baselines.
 const (
@@ -37,6 +37,10 @@ const (
 	Storms
 	// PacketMatrix is the packet matrix in fuzz bus. In a run, its sheets have the header "since".
 	PacketMatrix
+	// ShortWaits limits the waits of the target by the time that the reference needs, and not only by what their steps allow.
+	ShortWaits
+	// AllInvariants goes on to the next invariant of a node after one that is known to be broken.
+	AllInvariants
 )
 
 // OfTwoBuilds are the checks that only two builds get.
@@ -51,8 +55,8 @@ var added = []Set{
 	5: Counts | Leaks | Inputs | Swarm,
 	6: UsedState,
 	7: SwarmAnswers,
-	8: Packets | Storms,
-	9: PacketMatrix,
+	8: Packets | Storms | ShortWaits,
+	9: PacketMatrix | AllInvariants,
 }
 
 // After returns the checks that came after a format.

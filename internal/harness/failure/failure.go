@@ -64,6 +64,17 @@ func Crash(place string) Signature { return crashed + Signature(place) }
 // Logged returns the signature of a crash report that a server has survived, given the report's identity.
 func Logged(identity string) Signature { return broken + "logged " + Signature(identity) }
 
+// OfCheck splits the error of a check of invariants into its violations, in their order. The last may be an error of the connection.
+func OfCheck(err error) []error {
+	if list, ok := err.(interface{ Unwrap() []error }); ok {
+		return list.Unwrap()
+	}
+	if err == nil {
+		return nil
+	}
+	return []error{err}
+}
+
 // Invariant returns the signature of a broken invariant: the first line of its message, without values. If the server did not start
 // again, the reason that it gave counts too.
 func Invariant(message string) Signature {

@@ -15,6 +15,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -30,6 +32,8 @@ type Server struct {
 	Missing client.Missing
 	// Fatal are those that end a new node, and Contradicting those because of which it fails the check after each step.
 	Fatal, Contradicting client.Missing
+	// Broken are the invariants that a node breaks when it is new, or has its first slots or its first key.
+	Broken []failure.Signature
 	// Late are those that a node answers only once the hook has given it a topology.
 	Late client.Missing
 	// Refused are the [Tuning] directives that keep the server from starting.
@@ -50,6 +54,8 @@ type Server struct {
 	Problems []string
 	// Slowdown is how many times longer than usual to wait for the server, going by the probe's own timings. It is at least 1.
 	Slowdown int
+	// Spared are the checks that the server's baseline predates. The probe leaves them to its caller.
+	Spared checks.Set
 	// Refusals are the lower-case phrases with which the server refuses unknown commands and subcommands.
 	Refusals []string
 
@@ -313,6 +319,7 @@ func (p *prober) ask(ctx context.Context) {
 	p.askAdmin(ctx) // late, because it changes the node
 	p.askUnknown(ctx)
 	p.askData(ctx)
+	p.noteBrokenWithKey(ctx)
 	p.askPair(ctx, failover)
 	for i, row := range slices.Backward(table) {
 		if modes.Has(1 << i) {

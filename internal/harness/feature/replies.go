@@ -10,6 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // askReplies reads the replies that the harness depends on, as a run reads them.
@@ -19,6 +21,7 @@ func (p *prober) askReplies(ctx context.Context) {
 	if p.found.Missing&client.NoClusterNodes != 0 {
 		return
 	}
+	p.noteBroken(ctx)
 	nodes, _ := p.try(ctx, "CLUSTER", "NODES")
 	for line := range strings.Lines(client.Listing(nodes)) {
 		if why := client.UnreadableColumn(line); why != "" && strings.TrimSpace(line) != "" {
@@ -28,13 +31,13 @@ func (p *prober) askReplies(ctx context.Context) {
 		}
 	}
 	if broken := p.check(ctx, 0); broken != nil {
-		p.problem("The check after each step fails on a new node: %.200s.", broken.What)
+		p.problem("The check after each step fails on a new node: %.200s.", broken[0].What)
 		p.findContradicting(ctx)
 	}
 }
 
-// check returns the invariant that the node breaks if some further commands are left out, or nil.
-func (p *prober) check(ctx context.Context, without client.Missing) *client.Broken {
+// check returns the invariants that the node breaks if some further commands are left out.
+func (p *prober) check(ctx context.Context, without client.Missing) (all []*client.Broken) {
 	c, err := client.Dial(ctx, p.node.Addr(), slowdown.Limit(ctx, probeTimeout))
 	if err != nil {
 		return nil // the cases report a crash
@@ -42,8 +45,30 @@ func (p *prober) check(ctx context.Context, without client.Missing) *client.Brok
 	defer c.Close()
 	c.Serial = true
 	_, _, err = c.Check(p.found.Missing | p.found.Fatal | without)
-	broken, _ := errors.AsType[*client.Broken](err)
-	return broken
+	for _, err := range failure.OfCheck(err) {
+		if broken, ok := errors.AsType[*client.Broken](err); ok {
+			all = append(all, broken)
+		}
+	}
+	return all
+}
+
+// noteBroken adds the invariants that the node breaks now to [Server].Broken.
+func (p *prober) noteBroken(ctx context.Context) {
+	for _, broken := range p.check(ctx, 0) {
+		if signature := failure.Invariant(broken.What); !slices.Contains(p.found.Broken, signature) {
+			p.found.Broken = append(p.found.Broken, signature)
+		}
+	}
+}
+
+// noteBrokenWithKey gives the node a key, so that the invariants of its slots are checked. A server that others may use gets none.
+func (p *prober) noteBrokenWithKey(ctx context.Context) {
+	if p.driver.Capabilities().Has(oracle.CapFresh) && p.found.Missing&client.NoClusterNodes == 0 {
+		p.try(ctx, "SET", client.CheckKey, "1") // a node that refuses it is checked with its slots alone
+		p.noteBroken(ctx)
+		p.try(ctx, "DEL", client.CheckKey)
+	}
 }
 
 // findContradicting adds the commands of the check one by one, and notes those with which it fails.

@@ -36,7 +36,8 @@ const (
 	atEnd   = math.MaxInt32
 )
 
-// difference is one, accepted or not. Those in order alone are left out, because they come and go by chance.
+// difference is one, accepted or not. Those in order alone are left out, because they come and go by chance, and so is an
+// invariant that is always broken, which any case may report.
 type difference struct {
 	Cause string `json:"cause"`
 	Title string `json:"title"`
@@ -56,7 +57,7 @@ func resultOf(c *evidence.CaseEntry) result {
 		if kind == causekey.Lacks {
 			own.Title, own.Place, r.Failed = d.Cause, atStart, false
 		}
-		if slices.Contains(c.Causes, d.Cause) && !causekey.OfOracle(kind) && !d.Reordered && !r.has(own) {
+		if slices.Contains(c.Causes, d.Cause) && !causekey.OfOracle(kind) && !d.Reordered && d.Subject != causekey.AlwaysBroken && !r.has(own) {
 			r.Differences, r.Reached = append(r.Differences, own), max(r.Reached, own.Place)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -114,6 +115,11 @@ func observations(r *verdict.Result) (out []observation) {
 // cannot hide another failure.
 func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Result {
 	c.Register = cmp.Or(c.Register, register.New())
+	if c.failsForProbes(ctx, first) {
+		res := c.Decide(probes.With(ctx, nil), c.Rerun(ctx))
+		res.Facts.Add(outcome.Probes, 1)
+		return res
+	}
 	if res := c.withoutAdded(ctx, first); res != nil {
 		return res
 	}

@@ -17,6 +17,8 @@ const (
 	KeepUp  Duty = "keep-up" // to perform not much worse than the reference
 	// TakeTurns is to run in virtual time as the reference does. The library that it takes may be to blame for a failure.
 	TakeTurns Duty = "take-turns"
+	// BearProbes is no requirement: the failure shows only with the probes that slotdiff has put on the target.
+	BearProbes Duty = "bear-probes"
 	// Released is a requirement that is waived, because the reference has been seen to violate it.
 	Released Duty = "released"
 )
@@ -50,6 +52,8 @@ func (d Duty) shared() outcome.Outcome {
 		return outcome.Inherited
 	case Survive:
 		return outcome.InheritedUnsafe
+	case BearProbes:
+		return outcome.Probes
 	}
 	return outcome.Waived
 }

@@ -72,6 +72,8 @@ const (
 	OtherSetUp       Outcome = "other-set-up"
 	Scratch          Outcome = "scratch-keys"
 	Denied           Outcome = "denied"
+	AlreadyBroken    Outcome = "already-broken"
+	Probes           Outcome = "probes"
 	Timers           Outcome = "timers"
 	InvariantsOnly   Outcome = "invariants-only"
 	AfterReset       Outcome = "after-reset"
@@ -308,6 +310,16 @@ var rules = []Rule{
 		Outcome: Denied, Word: WordNotCompared, Kind: KindNotCompared,
 		Reason:  "a node refused the query",
 		Meaning: "A node refused a query of its invariants, in a case that can cause that with a password, an ACL, or a state such as loading.",
+	},
+	{
+		Outcome: AlreadyBroken, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "another step reports the broken invariant",
+		Meaning: "An invariant is broken that another step of the case reports. If the probe has found it broken, one case reports it for all.",
+	},
+	{
+		Outcome: Probes, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "the target fails only with slotdiff's probes",
+		Meaning: "The target failed in five runs with probes on its changed lines, and in none of five without. The run goes on without probes, and a case is repeated.",
 	},
 	{
 		Outcome: Timers, Word: WordNotCompared, Kind: KindNotCompared,

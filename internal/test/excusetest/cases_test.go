@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
@@ -81,6 +82,16 @@ const (
 	wrapsIndex = "LSET l 9223372036854775807 y"
 )
 
+// portZero breaks the first invariant, whose cause is portCause.
+var portZero = map[string]string{"CLUSTER NODES": ratetest.Bulk(strings.Repeat("a", 40) + " :7000@0 myself,master - 0 0 0 connected 0-16383\n")}
+
+const portCause = `CLUSTER NODES: bus port of "…" is not a port`
+
+// breaksPort says that the probe has found that.
+func breaksPort(s *gate.Suite, _ *gate.Run, _ *scenario.Case) {
+	s.Probed.Broken = []failure.Signature{failure.Invariant(`CLUSTER NODES: bus port of ":7000@0" is not a port`)}
+}
+
 var (
 	refusesPing = map[string]string{"PING": noPerm}
 	viewed      = map[string]string{view: ":5"}
@@ -130,6 +141,7 @@ var scenes = map[string]scene{
 
 	"after-old-crash":  {steps: earlier + strlen, reference: crashes, target: crashes},
 	"inherited-unsafe": {steps: earlier + strlen, reference: crashes, target: crashes, header: "compare: none\n"},
+	"both-time-out":    {site: "DBSIZE", steps: "wait a within=10s\nDBSIZE\n----\n:0\n\n"},
 	"fixed":            {reference: map[string]string{"STRLEN k": ratetest.Crash + "old"}},
 	"after-fixed":      {steps: earlier + strlen, reference: crashes},
 	"rare":             {once: true},
@@ -174,9 +186,12 @@ var scenes = map[string]scene{
 	"denied": {
 		site: "ROLE", from: denyRole, steps: accepted(denyRole), reference: map[string]string{"ROLE": noPerm}, target: map[string]string{"ROLE": noPerm},
 	},
-	"denied-ping":     {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, reference: refusesPing, target: refusesPing},
-	"target-denies":   {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, target: refusesPing},
-	"denies-recorded": {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, target: refusesPing},
+	"denied-ping":         {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, reference: refusesPing, target: refusesPing},
+	"target-denies":       {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, target: refusesPing},
+	"denies-recorded":     {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, target: refusesPing},
+	"always-broken":       {reference: portZero, target: portZero, adjust: breaksPort},
+	"after-always-broken": {site: "ROLE", from: "STRLEN k", reply: roleWith, reference: portZero, target: portZero, adjust: breaksPort},
+	"accepted-invariant":  {site: "ROLE", reply: roleWith, target: portZero, baseline: current + "ok | invariant " + portCause + " | no bus yet"},
 	"timed-counter": {
 		site: "CLUSTER INFO", from: publish, reply: publishCounter, steps: accepted("CONFIG SET cluster-link-sendbuf-limit 1048576") + accepted(publish),
 	},
@@ -241,6 +256,20 @@ func (s scene) build(further map[string]string, furtherOnce bool, fault Fault, s
 	}
 }
 
+// open returns a suite whose servers lack nothing.
+func open(g *gate.Gate, kind refkind.Kind, sides ratetest.Sides) *gate.Suite {
+	suite := g.On(sides.Target)
+	suite.Pace, suite.Probed = 1, &runner.Probed{Accept: g.Baseline.AcceptCause}
+	suite.Probed.Spared = g.Baseline.Predates()
+	if kind.IsLive() {
+		suite.Oracle, suite.Reference = sides.Reference, sides.Reference.Identity()
+	}
+	if suite.Pair = kind == refkind.OtherBuild; suite.Pair {
+		suite.Probed.Reference = new(runner.Probed)
+	}
+	return suite
+}
+
 // runCase adds a case without a fault, because a run that skips every case does not pass.
 func runCase(t *testing.T, s scene, kind refkind.Kind, fault Fault) (r Result) {
 	t.Helper()
@@ -262,14 +291,7 @@ func runCase(t *testing.T, s scene, kind refkind.Kind, fault Fault) (r Result) {
 	}
 	reference, target := s.build(s.reference, s.referenceOnce, "", 1), s.build(s.target, false, fault, 2)
 	ratetest.OnScriptedServers(t, reference, target, func(ctx context.Context, _ *testing.T, sides ratetest.Sides) {
-		suite, run := g.On(sides.Target), gate.Run{Seed: 1, Parallel: 1}
-		suite.Pace, suite.Probed = 1, &runner.Probed{Accept: g.Baseline.AcceptCause}
-		if kind.IsLive() {
-			suite.Oracle, suite.Reference = sides.Reference, sides.Reference.Identity()
-		}
-		if suite.Pair = options.New; suite.Pair {
-			suite.Probed.Reference = new(runner.Probed)
-		}
+		suite, run := open(g, kind, sides), gate.Run{Seed: 1, Parallel: 1}
 		if s.adjust != nil {
 			s.adjust(suite, &run, c)
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -72,10 +71,9 @@ type Judge struct {
 	recordings     recordings
 	sheet          *matrix.Sheet // nil unless the case has rows
 	outOfStep      outOfStep
-	broken         [2][]failure.Signature // the invariants that the oracle and the target have broken
-	departure      string                 // how a substitute departs from the recording in the current step, or ""
-	over           bool                   // a step has ended the case
-	unsent         int                    // the line of the first packet that a target-only case could not send, or 0
+	departure      string // how a substitute departs from the recording in the current step, or ""
+	over           bool   // a step has ended the case
+	unsent         int    // the line of the first packet that a target-only case could not send, or 0
 }
 
 // New returns a judge that writes steps, causes and the verdict into res. The case passes until a step does not.

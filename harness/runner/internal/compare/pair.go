@@ -21,7 +21,9 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 	if !same && len(o.Lines) > 0 && len(t.Lines) > 0 { // what only one of them lacks is a difference
 		o.Lacks, t.Lacks, step.Want = "", "", o.Lines
 	}
-	j.setAside(o, t, same)
+	if !same {
+		postponeShared(o, t)
+	}
 	if j.judgeUnbuilt(step, seen) {
 		return
 	}
@@ -85,19 +87,14 @@ func broken(a *verdict.Answer) bool {
 	return a.Fault != nil && a.Fault.Kind == verdict.FaultInvariant && !a.Fault.Timing
 }
 
-// setAside removes the broken invariants that would hide the answers to a step. An invariant stays broken, so only its first step reports
-// it. One that the target has not introduced waits for a step in which the answers are equal.
-func (j *Judge) setAside(o, t *verdict.Answer, same bool) {
-	ofReference := failure.Of(o.Fault, "")
-	for side, a := range []*verdict.Answer{o, t} {
-		if !broken(a) {
-			continue
-		}
-		signature := failure.Of(a.Fault, "")
-		if slices.Contains(j.broken[side], signature) || !same && signature == ofReference {
-			a.Fault = nil
-		} else {
-			j.broken[side] = append(j.broken[side], signature)
-		}
+// postponeShared removes an invariant that the reference breaks, alone or with the target, from a step whose answers differ, so that it does not hide them. An invariant
+// stays broken, and a later step reports it.
+func postponeShared(o, t *verdict.Answer) {
+	if !broken(o) {
+		return
 	}
+	if failure.Of(t.Fault, "") == failure.Of(o.Fault, "") {
+		t.Fault = nil
+	}
+	o.Fault = nil
 }

@@ -42,7 +42,9 @@ type Stage interface {
 type stage struct{ *side }
 
 func (s stage) Run(ctx context.Context, st *verb.Reading) (Output, error) {
-	return (&call{Reading: st, side: s.side}).run(ctx)
+	out, err := (&call{Reading: st, side: s.side}).run(ctx)
+	out.of = st
+	return out, err
 }
 
 func (s stage) StartPeer(ctx context.Context, name string, directives [][2]string) (Output, error) {

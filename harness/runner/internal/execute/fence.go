@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -60,6 +61,9 @@ func (c *call) fence(ctx context.Context, link string, within time.Duration) (Ou
 		return out, err
 	}
 	for interval := pollMin / 4; ; interval = min(2*interval, fencePollMax) {
+		if end.Passed() {
+			end = slowdown.After(ctx, c.side.overtime(ctx))
+		}
 		late := end.Passed() // an answer that was held up says nothing about the time since it was asked for
 		now, err := n.counted(ctx)
 		switch {

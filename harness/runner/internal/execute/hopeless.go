@@ -23,6 +23,8 @@ type WaitRecord struct {
 	timeouts map[[2]string]int
 	// gaps counts the waits of two builds that have ended with a gap; see [call.noteGap].
 	gaps map[string]int
+	// misses counts how often a build has waited in vain for the whole limit of a step. It is negative once the build has got there.
+	misses map[string]int
 }
 
 // enoughTimeouts is how often a wait must time out with the same answer before others are cut short.
@@ -61,6 +63,33 @@ func (w *WaitRecord) hopeless(st *scenario.Step, seen []string, settled bool) bo
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return settled && !w.met[condition(st)] && w.timeouts[[2]string{condition(st), strings.Join(seen, "\n")}] >= enoughTimeouts
+}
+
+// noteArrival records whether a build has got what the step at a place waits for.
+func (w *WaitRecord) noteArrival(place string, arrived bool) {
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.misses == nil {
+		w.misses = map[string]int{}
+	}
+	if arrived {
+		w.misses[place] = -1
+	} else if w.misses[place] >= 0 {
+		w.misses[place]++
+	}
+}
+
+// alwaysMisses reports whether a build has shown that it never gets there, so that the reruns of a case need not wait as long.
+func (w *WaitRecord) alwaysMisses(place string) bool {
+	if w == nil {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.misses[place] >= enoughTimeouts
 }
 
 // noteSent remembers the command whose reply a later step is to read.

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
 // checkInvariants checks every running node of the side for what must always be true of a cluster node, whatever the case is about. A
@@ -38,7 +39,7 @@ func (s *side) checkInvariants(ctx context.Context, out Output) error {
 			s.names.Rename(name, id)
 		}
 		if out.ErrorReply && !s.trusted && !n.refuses {
-			if err := s.checkAfterError(ctx, n, out); err != nil {
+			if err := s.unlessSetAside(s.checkAfterError(ctx, n, out)); err != nil {
 				return err
 			}
 		}
@@ -56,7 +57,9 @@ func (s *side) checkLogs() error {
 		if r := crash.Survived(n.live); r != nil {
 			f := n.broken("it logged a crash report and kept running: %s\n%s", r.Key(), r.Excerpt())
 			f.Report = r.Key()
-			return f
+			if err := s.unlessSetAside(f); err != nil {
+				return err
+			}
 		}
 	}
 	if f := s.crashed(); f != nil { // the node exited after logging the report
@@ -108,18 +111,22 @@ func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
 		id, locked, err = c.Check(n.missing)
 		c.Strict, n.denied = false, n.denied || c.Denied
 		if locked && s.strict && !s.traits.ExplainsRefusal(c.Refusal) { // or else a server could escape every check
-			return "", n.broken("PING is refused: -%s", c.Refusal)
+			return "", s.unlessSetAside(n.broken("PING is refused: -%s", c.Refusal))
 		}
 	}
-	if broken, ok := errors.AsType[*client.Broken](err); ok {
-		if broken.Announced && s.targetOnly {
+	for _, err := range failure.OfCheck(err) {
+		broken, isBroken := errors.AsType[*client.Broken](err)
+		if !isBroken {
+			c.Close()
+			return "", s.unlessSetAside(n.unanswered(ctx, "an idle connection did not answer PING, CLUSTER NODES, ROLE, INFO and DBSIZE", err))
+		}
+		fault := s.unlessSetAside(n.broken("%s", broken.What))
+		switch {
+		case fault != nil && broken.Announced && s.targetOnly:
 			return "", nil
+		case fault != nil || s.firstInvariantOnly:
+			return "", fault
 		}
-		return "", n.broken("%s", broken.What)
-	}
-	if err != nil {
-		c.Close()
-		return "", n.unanswered(ctx, "an idle connection did not answer PING, CLUSTER NODES, ROLE, INFO and DBSIZE", err)
 	}
 	n.refuses, n.denied = locked, n.denied || locked && !s.trusted
 	return id, nil
@@ -152,7 +159,7 @@ func (s *side) checkDeferred(ctx context.Context) *verdict.Fault {
 				s.names.Rename(name, id)
 			}
 		}
-		if err := n.checkFresh(ctx); err != nil {
+		if err := s.unlessSetAside(n.checkFresh(ctx)); err != nil {
 			return s.fault(err)
 		}
 	}

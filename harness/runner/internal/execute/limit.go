@@ -1,12 +1,16 @@
 package execute
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // This file has the rule for how long a step waits; docs/reference/runs.md states it for users.
@@ -17,34 +21,97 @@ const minWait = 3 * time.Second
 // peerWait is added in a case with peers. A node pings one of them each second, chosen at random, and the recorded runs may have been lucky.
 const peerWait = 5 * time.Second
 
-// allowance returns how long a server under test gets for something that Redis needs so long for.
-func allowance(redis time.Duration) time.Duration { return minWait + redis*3/2 }
+// followEvery is how often a target that is past its own limit looks whether the reference is still waiting.
+const followEvery = 50 * time.Millisecond
+
+// limit is how long a side waits in the current step. With the zero value, only the step limits that.
+type limit struct {
+	// slack is what the side gets for something that takes no time. It is zero if the side gets the step's whole limit.
+	slack time.Duration
+	// usual is the time that Redis needs.
+	usual time.Duration
+	// follows is set while the time that a live reference needs may still take the place of usual.
+	follows bool
+	// provesNothing is set if two builds get too little time to show that they never get there.
+	provesNothing bool
+
+	// begun is when the wait began, and whole is when the step's own limit ends.
+	begun time.Time
+	whole slowdown.Deadline
+}
+
+// atMost returns how long the side waits on an idle machine for something that is due within d.
+func (l *limit) atMost(d time.Duration) time.Duration {
+	if l.slack == 0 {
+		return d
+	}
+	return min(d, l.slack+l.usual*3/2)
+}
 
 // ration sets how long each side waits in a step, and reports whether that may be less than the step says. refused is set if the step
 // waits for the effect of a refused command, which no timer will bring about.
 func (l *Lockstep) ration(st *verb.Reading, refused bool) (shortened bool) {
 	redis, known := l.redisTimes[st.Step.Line]
-	if refused {
-		redis, known = 0, true
+	short := limit{slack: minWait, usual: redis}
+	if l.hasPeers {
+		short.slack += peerWait
 	}
+	leader := l.leader()
+	isVain := known && leader != nil && leader.waits.alwaysMisses(l.placeOf(st))
 	for _, s := range l.sides {
-		s.allowed = 0
-		if known && s.underTest() {
-			s.allowed = allowance(redis)
-			if l.hasPeers && !refused {
-				s.allowed += peerWait
-			}
+		s.limit = limit{}
+		switch {
+		case refused && s.underTest():
+			s.limit.slack = minWait
+		case known && (s != leader || isVain):
+			s.limit = short
+			s.limit.follows = leader != nil && s != leader
 		}
+		s.limit.provesNothing = s.referenceKind == refkind.OtherBuild && (refused || isVain || l.isAdrift())
 	}
-	return known
+	return known || refused
 }
 
-// atMost returns how long the current step waits on an idle machine for something that is due within d.
-func (s *side) atMost(d time.Duration) time.Duration {
-	if s.allowed == 0 {
-		return d
+// leader returns the side that gets a step's whole limit, or nil. That is the live reference, or either of two builds if it runs alone.
+func (l *Lockstep) leader() *side {
+	if first := l.sides[0]; first.role == verdict.Oracle || first.referenceKind == refkind.OtherBuild {
+		return first
 	}
-	return min(d, s.allowed)
+	return nil
+}
+
+// placeOf names a step for [WaitRecord]. What it waits for may depend on the steps that the case runs without.
+func (l *Lockstep) placeOf(st *verb.Reading) string {
+	return fmt.Sprint(l.name, ":", st.Step.Line, l.cfg.LeftOut)
+}
+
+// noteArrival records whether the leader has got what a step waits for.
+func (l *Lockstep) noteArrival(st *verb.Reading, step *verdict.Step) {
+	_, known := l.redisTimes[st.Step.Line]
+	if leader, a := l.leader(), cmp.Or(step.Oracle, step.Target); known && leader != nil && a.Fault == nil {
+		if arrived := hasArrived(a, conditionOf(st)); arrived || !leader.limit.provesNothing {
+			leader.waits.noteArrival(l.placeOf(st), arrived)
+		}
+	}
+}
+
+// begin starts the wait for something that is due within d, and returns its first end. after turns a duration into a deadline.
+func (l *limit) begin(d time.Duration, after func(time.Duration) slowdown.Deadline) slowdown.Deadline {
+	l.begun, l.whole = time.Now(), after(d)
+	return after(l.atMost(d))
+}
+
+// overtime returns how much longer a target waits whose time is up, because the reference is still waiting or has needed longer than Redis.
+func (s *side) overtime(ctx context.Context) time.Duration {
+	l := &s.limit
+	if !l.follows {
+		return 0
+	}
+	more := followEvery
+	if waiting, took := s.waiter.other(); !waiting {
+		l.follows, more = false, slowdown.Limit(ctx, l.slack)+took*3/2-time.Since(l.begun)
+	}
+	return max(0, min(more, l.whole.Left()))
 }
 
 // deadline returns the end of a wait that lasts d for a server of the usual speed on an idle machine.
@@ -55,14 +122,22 @@ func deadline(ctx context.Context, d time.Duration) slowdown.Deadline {
 // allow returns until when to wait for something due within d, and accelerates the nodes' clock until restore is called. If the step
 // expects nothing, d on the nodes' clock is enough, however busy the machine is.
 func (c *call) allow(ctx context.Context, d time.Duration) (end slowdown.Deadline, restore func()) {
-	d = c.side.atMost(d)
-	forbidden := !c.side.adrift || slices.Contains(c.Step.Original(), verb.Nothing) // otherwise only a recording has the silence
+	s := c.side
+	forbidden := !s.adrift || slices.Contains(c.Step.Original(), verb.Nothing) // otherwise only a recording has the silence
 	if forbidden && slices.Contains(c.Step.Expect, verb.Nothing) {
-		restore = c.side.clock.accelerate(0)
-		return slowdown.After(slowdown.Unwatched(ctx), c.side.clock.real(d)), restore
+		restore = s.clock.accelerate(0)
+		onNodesClock := func(d time.Duration) slowdown.Deadline {
+			return slowdown.After(slowdown.Unwatched(ctx), s.clock.real(d))
+		}
+		return s.limit.begin(d, onNodesClock), restore
 	}
-	if c.side.adrift { // if the other side gets it, this one has the rendezvous
+	if s.adrift { // if the other side gets it, this one has the rendezvous
 		d = min(d, minWait)
 	}
-	return deadline(ctx, d), c.side.clock.accelerate(waitThreshold)
+	return s.await(ctx, d), s.clock.accelerate(waitThreshold)
+}
+
+// await starts the wait for something that is due within d on an idle machine, and returns its first end.
+func (s *side) await(ctx context.Context, d time.Duration) slowdown.Deadline {
+	return s.limit.begin(d, func(d time.Duration) slowdown.Deadline { return deadline(ctx, d) })
 }

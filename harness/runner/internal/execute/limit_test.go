@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 func TestLimitOfAWait(t *testing.T) {
@@ -50,6 +51,32 @@ func TestLimitOfAWait(t *testing.T) {
 				t.Errorf("%s: waited %v, want %v", name, got, row.want)
 			}
 		})
+	}
+}
+
+// A rerun is spared the whole limit only if the reference has never got there.
+func TestReferenceWaitsUntilItHasShownThatItNeverGetsThere(t *testing.T) {
+	const within = time.Minute
+	st := &verb.Reading{Op: &verb.Recv{}, Step: &scenario.Step{Line: 7}}
+	reference := &side{role: verdict.Oracle, referenceKind: refkind.OtherBuild, waits: new(WaitRecord)}
+	l := &Lockstep{sides: []*side{reference}, redisTimes: map[int]time.Duration{st.Step.Line: 0}}
+	run := func(refused bool, answer string) time.Duration {
+		l.ration(st, refused)
+		l.noteArrival(st, &verdict.Step{Oracle: &verdict.Answer{Lines: []string{answer}}})
+		return reference.limit.atMost(within)
+	}
+	for range enoughTimeouts {
+		if short, whole := run(true, verb.Nothing), run(false, verb.Nothing); short != minWait || whole != within {
+			t.Fatalf("it gets %v after a refusal, and otherwise %v", short, whole)
+		}
+	}
+	if got := run(false, "+OK"); got != minWait {
+		t.Errorf("it gets %v although it has never got there", got)
+	}
+	for range 2 * enoughTimeouts {
+		if got := run(false, verb.Nothing); got != within {
+			t.Fatalf("it gets %v although it has got there once", got)
+		}
 	}
 }
 

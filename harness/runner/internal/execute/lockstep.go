@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/waittimes"
@@ -40,6 +41,8 @@ type Config struct {
 	Lag time.Duration
 	// Patience is the extra time that a side gets to meet a wait's condition, or to receive anything, once the other side has.
 	Patience time.Duration
+	// WholeWaits gives the target a step's whole limit too, however little time Redis needs.
+	WholeWaits bool
 	// Foreign is set if the case was not recorded from the oracle. The target then waits for the oracle's answers.
 	Foreign bool
 	// Reference is the kind of the reference. Neither of two builds leads, and either may run alone.
@@ -54,6 +57,10 @@ type Config struct {
 	FinalSnapshot bool
 	// Strict is [client.Conn].Strict for the invariants. It is for servers whose missing commands are known.
 	Strict bool
+	// AlwaysBroken are the invariants that are set aside from the first step on; see [Breach].
+	AlwaysBroken []failure.Signature
+	// FirstInvariantOnly ends the checks of a node at the first that fails, even if that is set aside.
+	FirstInvariantOnly bool
 	// ReferenceBugs detects the cells of a row that no side gets.
 	ReferenceBugs bugs.Detectors
 	// TLS is the transport of the case. It is nil for plain TCP.
@@ -93,6 +100,8 @@ type Remarks struct {
 	Impossible string
 	// LastLogLine is the last line in the log of a server that has refused to start, in this step or before.
 	LastLogLine string
+	// Replaced is set if the answer is the builder's, or that to another command than the step's.
+	Replaced bool
 	// Needs is the line of a refused command whose effect the step has waited for, and only briefly. It is zero for any other step.
 	Needs int
 }
@@ -102,14 +111,18 @@ type Lockstep struct {
 	cfg      Config
 	sides    []*side
 	refusals refusals
-	// redisTimes has how long Redis has needed in the waits of the case, by line, where that is recorded.
+	name     string // of the case
+	// redisTimes has how long Redis has needed in the waits of the case, by line, where that is recorded and may shorten them.
 	redisTimes map[int]time.Duration
 	hasPeers   bool
 }
 
 // New returns sides on which nothing has started. The caller must call [Lockstep.Close].
 func New(c *verb.Case, traits *plan.Traits, cfg Config) *Lockstep {
-	l := &Lockstep{cfg: cfg, redisTimes: waittimes.Of(c.Case), hasPeers: traits.Members > 1}
+	l := &Lockstep{cfg: cfg, name: c.Name(), hasPeers: traits.Members > 1}
+	if !cfg.WholeWaits {
+		l.redisTimes = waittimes.Of(c.Case)
+	}
 	for _, own := range cfg.Sides {
 		l.sides = append(l.sides, newSide(c, traits, cfg, own))
 	}
@@ -117,6 +130,9 @@ func New(c *verb.Case, traits *plan.Traits, cfg Config) *Lockstep {
 }
 
 func (l *Lockstep) last() *side { return l.sides[len(l.sides)-1] }
+
+// isAdrift reports whether one of two builds has not done what the case goes on from.
+func (l *Lockstep) isAdrift() bool { return l.sides[0].adrift || l.last().adrift }
 
 // Within starts the time budget for the next part of the case.
 func (l *Lockstep) Within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
@@ -156,10 +172,10 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	var before chan struct{}
 	var leaveGate func()
 	patience, needs := l.cfg.Patience, l.refusals.neededBy(st)
-	// A live reference that needs longer than the recorded one gives the target more time. One that has executed a refused command does not.
+	// A live reference that has got there gives the target more time. One that has executed a refused command does not.
 	shortened := l.ration(st, needs != 0) && (needs == 0 || l.cfg.Reference == refkind.OtherBuild)
 	switch {
-	case l.last().adrift || l.sides[0].adrift || shortened && needs != 0:
+	case l.isAdrift() || shortened && needs != 0:
 		patience = slowdown.Limit(ctx, minWait)
 	case shortened:
 		patience = max(patience, slowdown.Limit(ctx, minWait))
@@ -205,6 +221,7 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	}
 	remarks.Needs = needs
 	l.noteRefusal(st, step)
+	l.noteArrival(st, step)
 	return step, remarks
 }
 
@@ -250,6 +267,7 @@ func (s *side) end(ctx context.Context, how Ending) (evidence *verdict.Side, fau
 		readings = s.readCounts(ctx)
 	}
 	var files []saved
+	s.line = 0
 	if how.Check {
 		fault = s.checkDeferred(ctx)
 		if fault == nil && !s.trusted {

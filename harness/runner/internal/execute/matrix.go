@@ -198,7 +198,7 @@ func (r *rowServer) read(conn *client.Conn, d time.Duration) (resp.Value, error)
 // while it stays out, and is whole again once it has come.
 func (r *rowServer) awaitReady(conn *client.Conn, bystander int) (resp.Value, error) {
 	const shrinks, shortest = 4, 5 * time.Millisecond
-	wait := cmp.Or(r.node.unready[bystander], allowance(0))
+	wait := cmp.Or(r.node.unready[bystander], minWait)
 	reply, err := r.read(conn, slowdown.Limit(r.ctx, wait))
 	r.node.unready[bystander] = 0
 	if client.IsTimeout(err) {

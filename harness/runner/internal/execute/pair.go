@@ -36,29 +36,29 @@ func (v *sightings) change(c *call, from, to []string) {
 	v.last[c.side] = to
 }
 
-// settled reports whether a wait can end without the expected block, at an answer that has not changed for steady.
-// The other side must show the same. No case needs more than half of its limit, so what has not come well after that is not going to.
-// Little time is spent on a gap that has never closed, and on the later waits of such a case, which are about a state that it is not in.
-func (v *sightings) settled(ctx context.Context, c *call, seen []string, steady, within time.Duration) bool {
+// settled reports whether a wait ends without the expected block, at an answer that has not changed for steady. The other side must show
+// the same. Before the time is over, that holds only for a gap that has never closed, and for the later waits of such a case, which are about
+// a state that it is not in.
+func (v *sightings) settled(ctx context.Context, c *call, seen []string, steady time.Duration, over bool) bool {
 	if v == nil {
 		return false
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	quiet := max(within*2/3, minWait)
-	if c.side.adrift || c.noteGap(seen, 0) >= enoughTimeouts {
-		quiet = minWait
-	}
 	for _, other := range v.last {
 		if !slices.Equal(other, seen) {
 			return false
 		}
 	}
-	if steady <= slowdown.Limit(ctx, quiet) {
+	isProof := over && !c.side.limit.provesNothing
+	isVain := c.side.adrift || c.noteGap(seen, 0) >= enoughTimeouts
+	if !isProof && !isVain || steady <= slowdown.Limit(ctx, minWait) {
 		return false
 	}
 	c.side.adrift = true
-	c.noteGap(seen, 1)
+	if isProof {
+		c.noteGap(seen, 1)
+	}
 	return true
 }
 

@@ -22,6 +22,7 @@ type rendezvous struct {
 	mu      sync.Mutex
 	running int           // sides that have neither answered nor timed out
 	met     bool          // some side got what it waited for
+	took    time.Duration // how long that side needed
 	slow    bool          // some side took at least [client.Pulse]
 	changed chan struct{} // closed at the next change
 }
@@ -30,11 +31,23 @@ func newRendezvous(patience time.Duration, sides int, st *verb.Reading) *rendezv
 	if patience <= 0 || sides < 2 {
 		return nil
 	}
-	p := &rendezvous{patience: patience, running: sides, changed: make(chan struct{})}
+	return &rendezvous{patience: patience, want: conditionOf(st), running: sides, changed: make(chan struct{})}
+}
+
+// conditionOf returns the answer that a step polls for. It is nil if the step takes whatever arrives.
+func conditionOf(st *verb.Reading) []string {
 	if wait, is := st.Op.(*verb.Wait); is && !wait.Always || verb.Has[*verb.Agree](st) {
-		p.want = st.Step.Expect
+		return st.Step.Expect
 	}
-	return p
+	return nil
+}
+
+// hasArrived reports whether a side has got what it waited for. want comes from [conditionOf].
+func hasArrived(a *verdict.Answer, want []string) bool {
+	if want != nil {
+		return a.Fault == nil && slices.Equal(a.Lines, want)
+	}
+	return a.Fault == nil && len(a.Lines) > 0 && a.Lines[len(a.Lines)-1] != verb.Nothing
 }
 
 // waiter is one side's handle on a rendezvous.
@@ -55,15 +68,21 @@ func (w *waiter) answer(a *verdict.Answer) {
 	if w == nil {
 		return
 	}
-	n := len(a.Lines)
-	met := a.Fault == nil && n > 0 && a.Lines[n-1] != verb.Nothing
-	if w.want != nil {
-		met = a.Fault == nil && slices.Equal(a.Lines, w.want)
-	}
+	met := hasArrived(a, w.want)
 	w.mu.Lock()
 	w.slow = w.slow || a.Duration >= client.Pulse
+	if met {
+		w.took = a.Duration
+	}
 	w.mu.Unlock()
 	w.note(met)
+}
+
+// other reports whether another side is still within its time. took is zero unless one has got what it waited for.
+func (w *waiter) other() (waiting bool, took time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.running > 1, w.took
 }
 
 // wasSlow reports whether a side that has answered was slow.
@@ -109,16 +128,22 @@ func (w *waiter) grant(ctx context.Context) time.Duration {
 	}
 }
 
-// patiently calls read until *end. If that times out and the side is granted more time, it moves *end and goes on.
+// patiently calls read until *end. If that times out and the side gets more time, it moves *end and goes on.
 func patiently[T any](ctx context.Context, c *call, end *slowdown.Deadline, read func(context.Context, time.Duration) (T, error)) (T, error) {
-	v, err := slowdown.Await(ctx, *end, timedOut, read)
-	if timedOut(err) {
-		if more := c.side.waiter.grant(ctx); more > 0 {
-			*end = slowdown.After(ctx, more)
-			return slowdown.Await(ctx, *end, timedOut, read)
+	for {
+		v, err := slowdown.Await(ctx, *end, timedOut, read)
+		if !timedOut(err) || ctx.Err() != nil {
+			return v, err
 		}
+		more := c.side.overtime(ctx)
+		if more == 0 {
+			more = c.side.waiter.grant(ctx)
+		}
+		if more == 0 {
+			return v, err
+		}
+		*end = slowdown.After(ctx, more)
 	}
-	return v, err
 }
 
 func timedOut(err error) bool {

@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/dataset"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
@@ -96,9 +97,15 @@ type side struct {
 	// what the case goes on from.
 	departed, adrift bool
 
+	// broken are the invariants that are set aside, and breaches the checks in which they have been.
+	broken             []failure.Signature
+	breaches           []Breach
+	firstInvariantOnly bool
+
 	// These belong to the current step.
-	expect    []string      // its block, for its placeholders
-	allowed   time.Duration // how long it waits at most; zero if only the step limits that
+	line      int
+	expect    []string // its block, for its placeholders
+	limit     limit
 	turn      turn
 	waiter    *waiter
 	reference *referenceAnswer
@@ -119,6 +126,7 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 		login: c.Header.Login, smallBuffers: c.Header.SmallBuffers,
 		names: names.New(), nodes: map[string]*node{}, puppets: map[string]*actor{}, retired: map[string]string{},
 		sheet: matrix.SheetOf(c.Case), referenceBugs: cfg.ReferenceBugs, errorTexts: map[string][]string{},
+		broken: slices.Clone(cfg.AlwaysBroken), firstInvariantOnly: cfg.FirstInvariantOnly,
 		clock: fastClock{speed: 1}, trace: newTrace(),
 	}
 	if first := cfg.Sides[0]; first.Role == verdict.Oracle {
@@ -138,6 +146,9 @@ type Output struct {
 	Lines []string
 	// ErrorReply is set when a node answered with an error.
 	ErrorReply bool
+
+	// of is the step that the server has answered. It is nil for an output that a [Builder] has made.
+	of *verb.Reading
 
 	split bool // the nodes that agree polled gave different answers
 	// replyPending is set when a reply timed out and may still arrive.
@@ -166,18 +177,19 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 	if n := s.nodes[s.traits.ExitsAfter[st]]; n != nil {
 		n.down = true
 	}
-	s.expect = st.Step.Expect
+	s.line, s.expect = st.Step.Line, st.Step.Expect
 	out, err := s.execute(ctx, st)
+	err = s.unlessSetAside(err)
 	// A reply that is too large is an answer of a server under test. From any other it is a fault, because there is nothing to compare with.
 	if errors.Is(err, client.ErrTooLarge) && s.underTest() {
 		_, limit, _ := strings.Cut(err.Error(), client.ErrTooLarge.Error())
-		out, err = Output{Kind: out.Kind, Lines: []string{client.ErrTooLarge.Error() + limit}, unreadable: true}, nil
+		out, err = Output{Kind: out.Kind, Lines: []string{client.ErrTooLarge.Error() + limit}, unreadable: true, of: out.of}, nil
 	}
 	a := s.canonical(out)
 	if err == nil && !s.inWindow(st) {
 		err = s.checkInvariants(ctx, out)
 	}
-	remarks := Remarks{Unreadable: out.unreadable, LastLogLine: s.lastLogLine}
+	remarks := Remarks{Unreadable: out.unreadable, LastLogLine: s.lastLogLine, Replaced: out.of != st}
 	a.Lacks, a.Surplus, a.NoCommand = out.lacks, out.surplus, s.server.NoCommand(out.Kind, out.Lines)
 	a.Refusals, a.Unexecuted, a.Filtered = s.server.Refusals, out.unexecuted, s.filtered(st, out)
 	var need *oracle.NeedError
@@ -372,6 +384,14 @@ func causedByServer(err error) bool {
 	_, refused := errors.AsType[*client.ReplyError](err)
 	return refused || slices.ContainsFunc([]error{puppet.ErrNoLink, puppet.ErrNoOpenLink, errNoFields, fs.ErrNotExist},
 		func(e error) bool { return errors.Is(err, e) })
+}
+
+// answerIn returns the side's answer to a step, or nil.
+func (s *side) answerIn(step *verdict.Step) *verdict.Answer {
+	if s.role == verdict.Oracle {
+		return step.Oracle
+	}
+	return step.Target
 }
 
 // setAnswer stores the side's answer in a step. The sides may call it concurrently.

@@ -68,7 +68,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 	look func(ctx context.Context, last bool) (Output, error),
 ) (Output, error) {
 	goal := c.side.goal(c.Step)
-	end := deadline(ctx, c.side.atMost(within))
+	end := c.side.await(ctx, within)
 	defer c.side.clock.accelerate(waitThreshold)()
 	most := waitMax
 	if n.logged() != nil {
@@ -84,8 +84,12 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 	for interval := pollMin; ; interval = min(2*interval, max(most, pollMin)) {
 		over := end.Passed()
 		if over {
-			more := c.side.waiter.grant(ctx)
-			if more = cmp.Or(goal.follow(ctx), more); more > 0 {
+			more := c.side.overtime(ctx)
+			if more == 0 { // only now may the side block, because the reference may be waiting for it to give up
+				granted := c.side.waiter.grant(ctx)
+				more = cmp.Or(goal.follow(ctx), granted)
+			}
+			if more > 0 {
 				end, over = slowdown.After(ctx, more), false
 			}
 		}
@@ -107,7 +111,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		if more > 0 {
 			end, over = slowdown.After(ctx, more), false
 		}
-		if over = c.side.sightings.settled(ctx, c, seen, time.Since(since), within) || over; over {
+		if over = c.side.sightings.settled(ctx, c, seen, time.Since(since), over) || over; over && !c.side.limit.provesNothing {
 			c.side.waits.note(c.Step, seen, false)
 		}
 		out.unexecuted = c.unexecuted(n)

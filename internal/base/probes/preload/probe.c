@@ -1,5 +1,6 @@
 // Preloaded into an unchanged server, this notes which addresses of a table it executes. Each gets a breakpoint that removes itself.
-// $SLOTDIFF_PROBES is the table's file. While that is missing, a process only leaves the list of its mappings next to it.
+// $SLOTDIFF_PROBES is the table's file. While that is missing, a process only tries one breakpoint, and leaves the result next to it
+// with the list of its mappings.
 // Nothing here allocates memory, keeps a file open or reads a clock, so the server's answers stay the same.
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -11,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 
 #ifdef __x86_64__
@@ -22,7 +24,7 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.2.5"); // a server may bring an older C li
 #define OVERRIDE __attribute__((visibility("default")))
 #define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
 
-enum { BREAKPOINT = 0xcc, PAGE = 4096, MAX_HEADERS = 32 };
+enum { BREAKPOINT = 0xcc, PAGE = 4096, MAX_HEADERS = 32, TRIAL_SECONDS = 5 };
 
 // table.go writes this layout. All processes share the file, so a hit outlasts a crash, and a later server is spared that probe.
 struct probe {
@@ -159,6 +161,51 @@ static int arm_if_it_is(struct dl_phdr_info *object, size_t size, void *argument
     return 1;
 }
 
+static void end_trial(int number) {
+    (void)number;
+    kernel(SYS_exit_group, 0, 0, 0, 0, 0);
+}
+
+// pass_trial has the trial's probe, and ends the trial with a step if that has been hit.
+static void pass_trial(void) {
+    if (table && table->probes[0].hit)
+        table->step = 1;
+    end_trial(0);
+}
+
+// run_trial does not return. An emulator may report the breakpoint as another trap, or go on executing it after it is gone.
+static void run_trial(struct table *trial) {
+    void (*volatile probed)(void) = pass_trial; // an inlined copy would have no probe
+    uintptr_t address = (uintptr_t)probed;
+    trial->header_count = trial->probe_count = 1;
+    trial->headers[0] = (Elf64_Phdr){.p_type = PT_LOAD, .p_flags = PF_X, .p_vaddr = address, .p_memsz = 1};
+    trial->probes[0] = (struct probe){.address = address, .original = *(const uint8_t *)address};
+    kernel(SYS_setrlimit, RLIMIT_CORE, (long)&(struct rlimit){0}, 0, 0, 0);
+    kernel(SYS_alarm, TRIAL_SECONDS, 0, 0, 0, 0);
+    real_sigaction(SIGTRAP, &(struct sigaction){.sa_handler = end_trial}, NULL);
+    arm(trial);
+    probed();
+}
+
+// The trial runs in a child, which a breakpoint may kill. While SIGCHLD is ignored, the child adds nothing to the server's statistics.
+static bool breakpoint_works(void) {
+    long mapped = kernel(SYS_mmap, 0, PAGE, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1);
+    if (mapped <= 0)
+        return false;
+    struct table *trial = (struct table *)mapped;
+    struct sigaction usual;
+    real_sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_IGN}, &usual);
+    long child = kernel(SYS_fork, 0, 0, 0, 0, 0);
+    if (child == 0)
+        run_trial(trial);
+    if (child > 0)
+        kernel(SYS_wait4, child, 0, 0, 0, 0);
+    real_sigaction(SIGCHLD, &usual, NULL);
+    bool works = trial->step != 0;
+    kernel(SYS_munmap, mapped, PAGE, 0, 0, 0);
+    return works;
+}
+
 static void leave_mappings(const char *path) {
     char buffer[PAGE];
     snprintf(buffer, sizeof buffer, "%s.maps-%ld", path, kernel(SYS_getpid, 0, 0, 0, 0, 0));
@@ -167,6 +214,9 @@ static void leave_mappings(const char *path) {
     for (long size; (size = kernel(SYS_read, from, (long)buffer, sizeof buffer, 0, 0)) > 0;)
         kernel(SYS_write, to, (long)buffer, size, 0, 0);
     kernel(SYS_close, from, 0, 0, 0, 0);
+    static const char failed[] = "the trial has failed\n"; // probes.go looks for this line
+    if (!breakpoint_works())
+        kernel(SYS_write, to, (long)failed, sizeof failed - 1, 0, 0);
     kernel(SYS_close, to, 0, 0, 0, 0);
 }
 

@@ -1,0 +1,101 @@
+package runner
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// An invariant that the probe has found broken would fail every case at its first step. So it is set aside while a case runs, and one case
+// of a suite reports it afterwards.
+
+// alwaysBroken returns the invariants that the probe has found broken on either side.
+func (cfg Config) alwaysBroken() []failure.Signature {
+	switch p := cfg.Probed; {
+	case p == nil || cfg.Explore || p.spares(checks.AllInvariants):
+		return nil
+	case p.isPair():
+		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Broken, p.Reference.Broken))))
+	default:
+		return p.Broken
+	}
+}
+
+// breachKind is what one case reports for all. A case in which both builds break an invariant cannot stand for one in which only the
+// target does.
+type breachKind struct {
+	signature             failure.Signature
+	inReference, inTarget bool
+}
+
+// reporters has the name of the case that reports each kind of breach. That case does so in its reruns too.
+type reporters struct{ cases sync.Map }
+
+// claim reports whether a case is the one for a kind of breach. Without a suite p is nil, and every case is.
+func (p *reporters) claim(kind breachKind, name string) bool {
+	if p == nil {
+		return true
+	}
+	first, _ := p.cases.LoadOrStore(kind, name)
+	return first == name
+}
+
+// reportBreaches counts the checks that were set aside. If it falls to this case, it fails one step for each invariant that is always broken.
+// An accepted one is noted in every case, because an entry may hold for some cases only.
+func (r *run) reportBreaches() {
+	breaches := r.sides.Breaches()
+	r.res.Facts.Add(outcome.AlreadyBroken, len(breaches))
+	if r.cfg.reportsNoBreach || r.res.Verdict == verdict.Skip || r.res.Verdict == verdict.Unknown {
+		return
+	}
+	for _, signature := range r.cfg.alwaysBroken() {
+		for i, passed := range r.res.Steps {
+			step, kind := withBreaches(passed, signature, breaches)
+			if passed.Verdict != verdict.Pass || passed.Outcome != "" || passed.Line == 0 || !step.Faulty() {
+				continue
+			}
+			step.Verdict = verdict.Fail
+			listed, before := r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, &step), len(r.res.Causes)
+			if listed || r.cfg.reporters.claim(kind, r.res.Case) {
+				r.judge.Check(&step)
+				r.res.Steps[i], r.breachLines = step, append(r.breachLines, step.Line)
+			}
+			if !listed {
+				detachFromCase(r.res.Causes[before:])
+			}
+			break
+		}
+	}
+}
+
+// detachFromCase makes the causes of a breach the same whichever case reports it, and marks them as such.
+func detachFromCase(causes []verdict.Cause) {
+	for i := range causes {
+		key := causekey.Parse(causes[i].Key)
+		key.After = ""
+		causes[i].Key, causes[i].Subject = key.String(), causekey.AlwaysBroken
+	}
+}
+
+// withBreaches returns a copy of a step with the faults that were set aside after it, as far as they have a signature.
+func withBreaches(step verdict.Step, signature failure.Signature, breaches []execute.Breach) (verdict.Step, breachKind) {
+	kind := breachKind{signature: signature}
+	with := func(a *verdict.Answer, side verdict.Source) (_ *verdict.Answer, isBroken bool) {
+		at := slices.IndexFunc(breaches, func(b execute.Breach) bool { return b.Side == side && b.Line == step.Line && b.Signature == signature })
+		if at < 0 {
+			return a, false
+		}
+		faulty := *a
+		faulty.Fault = &breaches[at].Fault
+		return &faulty, true
+	}
+	step.Oracle, kind.inReference = with(step.Oracle, verdict.Oracle)
+	step.Target, kind.inTarget = with(step.Target, verdict.Target)
+	return step, kind
+}

@@ -1,0 +1,54 @@
+package execute
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+)
+
+// An invariant stays broken, so only one step reports it. In the others it is set aside, and the checks after it go on.
+
+// Breach is a check that has failed, and that was set aside.
+type Breach struct {
+	Side      verdict.Source
+	Line      int // of the step after which the check was made; zero after the last
+	Signature failure.Signature
+	Fault     verdict.Fault
+}
+
+// Breaches returns those of all sides, each side's in their order.
+func (l *Lockstep) Breaches() (all []Breach) {
+	for _, s := range l.sides {
+		all = append(all, s.breaches...)
+	}
+	return all
+}
+
+// NoteReported sets aside, from the next step on, the broken invariants that a judged step has.
+func (l *Lockstep) NoteReported(step *verdict.Step) {
+	for _, s := range l.sides {
+		if a := s.answerIn(step); a != nil && a.Fault != nil && staysBroken(a.Fault) {
+			s.broken = append(s.broken, failure.Of(a.Fault, ""))
+		}
+	}
+}
+
+// staysBroken reports whether a fault is a broken invariant that a busy machine cannot have caused.
+func staysBroken(f *verdict.Fault) bool { return f.Kind == verdict.FaultInvariant && !f.Timing }
+
+// unlessSetAside returns nil for an invariant that is known to be broken, and otherwise err.
+func (s *side) unlessSetAside(err error) error {
+	f, isFault := errors.AsType[*faultError](err)
+	if !isFault || !staysBroken(&f.Fault) {
+		return err
+	}
+	b := Breach{Side: s.role, Line: s.line, Fault: f.Fault}
+	b.Fault.Detail = s.names.Fold(f.Detail)
+	if b.Signature = failure.Of(&b.Fault, ""); !slices.Contains(s.broken, b.Signature) {
+		return err
+	}
+	s.breaches = append(s.breaches, b)
+	return nil
+}

@@ -1,0 +1,35 @@
+package judge
+
+import (
+	"context"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// Only the target has probes on its changed lines, so a failure that they cause would look like a new one.
+
+// Unprobed returns the trial of a failure that shows only with probes. ok is false for any other observation, which is still to be tried.
+func Unprobed(ctx context.Context, in Input, o Observation) (_ Trial, ok bool) {
+	want := o.Seen.Target.Failure
+	shows := func(ctx context.Context) bool { return in.Rerun(ctx).Target.Failure == want }
+	if !in.Pools(o) || !probes.In(ctx).Cause(ctx, string(want), shows) {
+		return Trial{}, false
+	}
+	Enter(in.Register, want, outcome.Probes)
+	o.Duty = BearProbes
+	return AsSeen(o), true
+}
+
+// failsForProbes reports whether the target has a failure in a run that shows only with probes. Later runs then have none.
+func (c *Case) failsForProbes(ctx context.Context, r *verdict.Result) bool {
+	for _, f := range failures(r, verdict.Target) {
+		shows := func(ctx context.Context) bool { return find(c.Rerun(ctx), verdict.Target, f.Failure).step != nil }
+		if probes.In(ctx).Cause(ctx, string(f.Failure), shows) {
+			Enter(c.Register, f.Failure, outcome.Probes)
+			return true
+		}
+	}
+	return false
+}
