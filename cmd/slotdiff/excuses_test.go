@@ -34,6 +34,8 @@ type excuseScene struct {
 	line string
 	// exit is the exit code of a run that does not pass, unless that is 1.
 	exit int
+	// own, if not nil, takes the place of all that.
+	own func(*testing.T, excusetest.Fault) excusetest.Result
 }
 
 var (
@@ -47,6 +49,7 @@ var (
 		"probe":         {commands: []string{"PING"}, trigger: "SRANDMEMBER", line: "fuzz swarm --replay probe.trace --execs 1", exit: outcome.ExitInconclusive},
 		"episodes-left": {commands: appendToExpiring, line: "run cluster/keyslot --swarm-episodes 2 --max-time 39s", exit: outcome.ExitNothing},
 		"no-bus":        {commands: []string{"PING"}, trigger: "GGGGGGGGGGGGGGGG", onBus: true, line: firstPackets + " --without bus"},
+		"probes":        {own: crashAfterHarmfulProbes},
 		"unsafe-case":   {commands: []string{"PING"}, trigger: "2e5", onBus: true, line: withOnly("unsafe/lua_pattern_recursion")},
 	}
 	referenceFlags = map[refkind.Kind]string{
@@ -89,6 +92,9 @@ func (s excuseScene) variables(command string, fault excusetest.Fault) string {
 func TestExcuses(t *testing.T) {
 	t.Parallel()
 	excusetest.Cross(t, excusetest.Redis, excuseScenes, func(t *testing.T, s excuseScene, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
+		if s.own != nil {
+			return s.own(t, fault)
+		}
 		dir, mustRun := withRedis(t)
 		builds := referenceFlags[kind] + " --target cmd:./faulty --baseline baseline.txt --out results"
 		replay := func(commands ...string) string {

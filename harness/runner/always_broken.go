@@ -66,20 +66,21 @@ func (r *run) reportBreaches() {
 				r.judge.Check(&step)
 				r.res.Steps[i], r.breachLines = step, append(r.breachLines, step.Line)
 			}
-			if !listed {
-				detachFromCase(r.res.Causes[before:])
-			}
+			markAlwaysBroken(r.res.Causes[before:], listed)
 			break
 		}
 	}
 }
 
-// detachFromCase makes the causes of a breach the same whichever case reports it, and marks them as such.
-func detachFromCase(causes []verdict.Cause) {
+// markAlwaysBroken marks the causes of a breach. Unless an entry matches them as they are, they lose the command that came before, so that
+// their keys are the same whichever case reports them.
+func markAlwaysBroken(causes []verdict.Cause, listed bool) {
 	for i := range causes {
-		key := causekey.Parse(causes[i].Key)
-		key.After = ""
-		causes[i].Key, causes[i].Subject = key.String(), causekey.AlwaysBroken
+		causes[i].Subject = causekey.AlwaysBroken
+		if key := causekey.Parse(causes[i].Key); !listed {
+			key.After = ""
+			causes[i].Key = key.String()
+		}
 	}
 }
 

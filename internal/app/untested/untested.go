@@ -116,7 +116,7 @@ func (u *Search) Check(ctx context.Context, target oracle.Driver) error {
 	err := linecov.Check(ctx, u.store)
 	if !errors.Is(err, counters.ErrNone) || u.Coverage {
 		u.lines.drop()
-	} else if u.lines.arm(ctx); u.lines.whyNot == nil {
+	} else if u.lines.arm(ctx); u.lines.whyNot == nil || errors.Is(u.lines.whyNot, probes.ErrTrial) {
 		u.store, err = nil, nil
 	} else {
 		err = fmt.Errorf("%w. Nor can it get probes: %w", err, u.lines.whyNot)

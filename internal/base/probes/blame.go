@@ -30,7 +30,7 @@ func (s *Set) Cause(ctx context.Context, failure string, shows func(context.Cont
 		}
 	}
 	s.caused.Store(failure, true)
-	s.harm.CompareAndSwap(nil, new(fmt.Errorf("the target fails only with them (%s), so the run went on without", failure)))
+	s.harm.CompareAndSwap(nil, new(fmt.Errorf("the target fails with probes and not without (%s)", failure)))
 	s.Off()
 	return true
 }

@@ -39,10 +39,13 @@ func (s *Set) table(number uint32) string {
 	return filepath.Join(s.dir, fmt.Sprintf("table-%08x", number))
 }
 
+// ErrTrial is the error of [Set.Arm] for a program that could have probes if it ran in another way.
+var ErrTrial = errors.New("a trial breakpoint does not work in the target, as under Valgrind or in a sandbox")
+
 // Arm gives later servers probes on some lines of a program.
 func (s *Set) Arm(program string, lines []Line) error {
 	if s.hasFailedTrial(program) {
-		return errors.New("a trial breakpoint does not work in the target, as under Valgrind or in a sandbox")
+		return ErrTrial
 	}
 	f, err := elf.Open(program)
 	if err != nil {

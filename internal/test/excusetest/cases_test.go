@@ -85,7 +85,7 @@ const (
 // portZero breaks the first invariant, whose cause is portCause.
 var portZero = map[string]string{"CLUSTER NODES": ratetest.Bulk(strings.Repeat("a", 40) + " :7000@0 myself,master - 0 0 0 connected 0-16383\n")}
 
-const portCause = `CLUSTER NODES: bus port of "…" is not a port`
+const portCause = `CLUSTER NODES: bus port of '' is not a port`
 
 // breaksPort says that the probe has found that.
 func breaksPort(s *gate.Suite, _ *gate.Run, _ *scenario.Case) {

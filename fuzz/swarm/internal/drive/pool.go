@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
+	"github.com/slotdiff/slotdiff/internal/base/runenv"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -100,6 +101,9 @@ func (p *Pool) order(d *demand, setup trace.Setup, n int) {
 
 // take returns the first cluster of a set-up that is formed or released. It is nil if ctx ends first.
 func (p *Pool) take(ctx context.Context, setup *trace.Setup, o Options) (*cluster, error) {
+	if table := runenv.Of(ctx).ProbeTable; table != "" && o.Fresh { // the waiting clusters have other probes
+		return p.start(runenv.With(p.ctx, func(env *runenv.Env) { env.ProbeTable = table }), *setup)
+	}
 	key := setup.String()
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -159,15 +163,20 @@ func (p *Pool) notify() {
 	p.changed = make(chan struct{})
 }
 
-func (p *Pool) form(d *demand, setup trace.Setup) {
+// start returns a new cluster, even if that has not formed.
+func (p *Pool) start(ctx context.Context, setup trace.Setup) (*cluster, error) {
 	c := &cluster{setup: setup, server: p.Server, world: realWorld{}, patience: slowdown.Limit(p.ctx, Patience)}
-	if c.ctx, c.cancel = context.WithCancel(p.ctx); setup.TLS {
+	if c.ctx, c.cancel = context.WithCancel(ctx); setup.TLS {
 		c.ctx = transport.With(c.ctx, transport.Trusted())
 	}
 	if p.Input != nil {
 		c.ctx = register.Begin(c.ctx, p.Input(&trace.Trace{Setup: setup}))
 	}
-	err := c.form(p.reference)
+	return c, c.form(p.reference)
+}
+
+func (p *Pool) form(d *demand, setup trace.Setup) {
+	c, err := p.start(p.ctx, setup)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	d.forming--
@@ -183,7 +192,7 @@ func (p *Pool) offer(c *cluster, err error) {
 func (p *Pool) release(c *cluster, o Options) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	d := p.demands[c.setup.String()]
+	d := p.demandFor(c.setup.String())
 	if o.Queued {
 		d.queued, d.served = d.queued-1, d.served-1
 	}

@@ -1,0 +1,68 @@
+//go:build linux && amd64 && slow
+
+package main
+
+import (
+	"encoding/json"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/test/excusetest"
+)
+
+const (
+	probedBuilds = " --new --base HEAD --oracle cmd:./redis --target cmd:./probed --out results"
+	probesHarm   = "they got no probes: the target fails with probes and not without (crash signal: trace)"
+	savingCase   = "node a\n----\nok\n\na BGSAVE\n----\n+Background saving started\n\na ECHO LOLWUT\n----\n\"LOLWUT\"\n"
+)
+
+// writeProbed makes dir a repository in which a comment of testdata/blocked_trap.c has changed. It writes ./probed, which is a server with
+// that library.
+func writeProbed(t *testing.T, dir, server string) {
+	t.Helper()
+	setuptest.Write(t, filepath.Join(dir, "blocked_trap.c"), string(setuptest.Read(t, "testdata/blocked_trap.c")))
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", `git init -q; git add blocked_trap.c; git -c user.name=t -c user.email=t@localhost commit -qm base
+sed -i 's/tests change/tests have changed/' blocked_trap.c; cc -D_GNU_SOURCE -g -shared -fPIC -o blocked_trap.so blocked_trap.c -ldl`)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	script := "#!/bin/sh\nLD_PRELOAD=\"$LD_PRELOAD:" + filepath.Join(dir, "blocked_trap.so") + "\" exec " + filepath.Join(dir, server) + ` "$@"`
+	setuptest.WriteProgram(t, filepath.Join(dir, "probed"), script)
+}
+
+// crashAfterHarmfulProbes is the scene of the excuse. The probes kill the target at BGSAVE, and the fault comes in the next step.
+func crashAfterHarmfulProbes(t *testing.T, fault excusetest.Fault) excusetest.Result {
+	t.Helper()
+	dir, run := withRedis(t)
+	server, want := "redis", probesHarm
+	r := excusetest.Result{ExitCode: outcome.ExitOK}
+	if fault == excusetest.Crash {
+		writeFaulty(t, dir, "FAULT=assert TRIGGER=LOLWUT")
+		server, want, r.ExitCode = "faulty", "assertion pubsub.c", outcome.ExitDifferent
+	}
+	writeProbed(t, dir, server)
+	setuptest.Write(t, filepath.Join(dir, "saving.case"), savingCase)
+	run("run saving.case"+probedBuilds, r.ExitCode, want)
+	var sum struct{ Outcomes outcome.Counts }
+	summary := setuptest.Read(t, filepath.Join(dir, "results", "latest", "summary.json"))
+	if err := json.Unmarshal(summary, &sum); err != nil {
+		t.Fatal(err)
+	}
+	if r.Counts = sum.Outcomes; strings.Contains(string(summary), "target-crash signal: trace") {
+		t.Errorf("the target is blamed for the probes:\n%s", summary)
+	}
+	return r
+}
+
+// The only case makes no server fork, and a replica of the swarm does.
+func TestSwarmBlamesNobodyForTheProbes(t *testing.T) {
+	t.Parallel()
+	dir, run := withRedis(t)
+	writeProbed(t, dir, "redis")
+	run("run cluster/keyslot --swarm-episodes 2 --seed 1"+probedBuilds, outcome.ExitOK, probesHarm)
+}
