@@ -7,12 +7,14 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -203,6 +205,20 @@ func TestRoleChangesDuringCheck(t *testing.T) {
 		if (err != nil) != tc.broken || err != nil && !strings.Contains(err.Error(), "ROLE says") {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+func TestViolationDoesNotHideLaterOnes(t *testing.T) {
+	nodes := strings.Repeat("a", 40) + " :7000@0 myself,master - 0 0 0 connected 0-16383\n"
+	answers := map[string]string{
+		"PING": "+PONG\r\n", "ROLE": "*1\r\n$5\r\nslave\r\n", "CLUSTER NODES": string(resp.AppendBulk(nil, []byte(nodes))),
+		"INFO replication": "+role:slave\r\n", "DBSIZE": ":1\r\n", "KEYS *": "*0\r\n", "INFO keyspace": "+\r\n",
+	}
+	_, err := dial(t, serve(t, func(cmd string) string { return answers[cmd] })).Invariants()
+	want := []string{"CLUSTER NODES: bus port", "ROLE says", "INFO replication does not say", "DBSIZE is 1"}
+	begins := func(err error, text string) bool { return strings.HasPrefix(err.Error(), text) }
+	if got := failure.OfCheck(err); !slices.EqualFunc(got, want, begins) || err.Error() != got[0].Error() {
+		t.Errorf("got %q, which reads %q", got, err)
 	}
 }
 
