@@ -13,7 +13,10 @@ import (
 // Unprobed returns the trial of a failure that shows only with probes. ok is false for any other observation, which is still to be tried.
 func Unprobed(ctx context.Context, in Input, o Observation) (_ Trial, ok bool) {
 	want := o.Seen.Target.Failure
-	shows := func(ctx context.Context) bool { return in.Rerun(ctx).Target.Failure == want }
+	shows := func(ctx context.Context) bool {
+		got := in.Rerun(ctx).Target
+		return got.Failure == want || got.Unfinished // a fuzzer may notice one death in several ways
+	}
 	if !in.Pools(o) || !probes.In(ctx).Cause(ctx, string(want), shows) {
 		return Trial{}, false
 	}
