@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
@@ -48,14 +49,7 @@ func crashAfterHarmfulProbes(t *testing.T, fault excusetest.Fault) excusetest.Re
 	writeProbed(t, dir, server)
 	setuptest.Write(t, filepath.Join(dir, "saving.case"), savingCase)
 	run("run saving.case"+probedBuilds, r.ExitCode, want)
-	var sum struct{ Outcomes outcome.Counts }
-	summary := setuptest.Read(t, filepath.Join(dir, "results", "latest", "summary.json"))
-	if err := json.Unmarshal(summary, &sum); err != nil {
-		t.Fatal(err)
-	}
-	if r.Counts = sum.Outcomes; strings.Contains(string(summary), "target-crash signal: trace") {
-		t.Errorf("the target is blamed for the probes:\n%s", summary)
-	}
+	r.Counts = summaryWithoutBlame(t, dir)
 	return r
 }
 
@@ -65,4 +59,22 @@ func TestSwarmBlamesNobodyForTheProbes(t *testing.T) {
 	dir, run := withRedis(t)
 	writeProbed(t, dir, "redis")
 	run("run cluster/keyslot --swarm-episodes 2 --seed 1"+probedBuilds, outcome.ExitOK, probesHarm)
+	if counts := summaryWithoutBlame(t, dir); !counts.Has(outcome.Probes) {
+		t.Errorf("the failure is not counted: %+v", counts)
+	}
+}
+
+// summaryWithoutBlame returns the outcomes of the last run, none of whose causes may be a death by SIGTRAP.
+func summaryWithoutBlame(t *testing.T, dir string) outcome.Counts {
+	t.Helper()
+	var sum evidence.Summary
+	if err := json.Unmarshal(setuptest.Read(t, filepath.Join(dir, "results", "latest", "summary.json")), &sum); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range sum.Causes {
+		if strings.Contains(c.Cause, "signal: trace") {
+			t.Errorf("the target is blamed for the probes: %s", c.Cause)
+		}
+	}
+	return sum.Outcomes
 }

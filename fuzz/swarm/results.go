@@ -82,9 +82,14 @@ func resultOf(name string, sum *campaign.Summary, began time.Time) *verdict.Resu
 	}
 }
 
-// describe gives the result one step, which has the trace and its violation.
+// describe gives the result one step, which has the trace and its violation, unless the probes have caused that.
 func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
 	o := g.Outcome()
+	if o == outcome.Probes { // the target has no such failure
+		p.Unreached, p.Cause = o, o.Rule().Reason
+		triage.Conclude(p.Result, policy)
+		return
+	}
 	kind := cmp.Or(map[cause.Kind]verdict.FaultKind{cause.TargetCrash: verdict.FaultCrash, cause.TargetHang: verdict.FaultHang}[g.Kind], verdict.FaultInvariant)
 	step := verdict.Step{
 		Line: 1, Text: "the input of the harness itself", Outcome: o,
