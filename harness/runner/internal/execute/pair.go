@@ -1,17 +1,14 @@
 package execute
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/slotdiff/slotdiff/harness/diff"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -36,10 +33,10 @@ func (v *sightings) change(c *call, from, to []string) {
 	v.last[c.side] = to
 }
 
-// settled reports whether a wait ends without the expected block, at an answer that has not changed for steady. The other side must show
+// settled reports whether a wait ends without the expected block, at an answer that has been the same for minWait. The other side must show
 // the same. Before the time is over, that holds only for a gap that has never closed, and for the later waits of such a case, which are about
 // a state that it is not in.
-func (v *sightings) settled(ctx context.Context, c *call, seen []string, steady time.Duration, over bool) bool {
+func (v *sightings) settled(c *call, seen []string, isSteady, over bool) bool {
 	if v == nil {
 		return false
 	}
@@ -52,7 +49,7 @@ func (v *sightings) settled(ctx context.Context, c *call, seen []string, steady 
 	}
 	isProof := over && !c.side.limit.provesNothing
 	isVain := c.side.adrift || c.noteGap(seen, 0) >= enoughTimeouts
-	if !isProof && !isVain || steady <= slowdown.Limit(ctx, minWait) {
+	if !isProof && !isVain || !isSteady {
 		return false
 	}
 	c.side.adrift = true

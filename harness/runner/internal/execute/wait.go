@@ -111,7 +111,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		if more > 0 {
 			end, over = slowdown.After(ctx, more), false
 		}
-		if over = c.side.sightings.settled(ctx, c, seen, time.Since(since), over) || over; over && !c.side.limit.provesNothing {
+		if over = c.side.sightings.settled(c, seen, steady.Passed(), over) || over; over && !c.side.limit.provesNothing {
 			c.side.waits.note(c.Step, seen, false)
 		}
 		out.unexecuted = c.unexecuted(n)
