@@ -23,6 +23,7 @@ func TestWritesThatAReplicaMissesAreHeldBack(t *testing.T) {
 	load := func() []*scenario.Case { return casetest.Load(t, os.DirFS("../../fixtures/unreplicated")) }
 	want := map[string]uint64{
 		"redelivery-is-not-replicated": 1, "acked-trim-is-not-replicated": 1, "delref-is-not-replicated": 1, "failed-bitfield-is-not-replicated": 1,
+		"sort-ties-differ-on-a-replica": 1,
 	}
 	if got := held(oracle.RecordedRelease(), load()...); !maps.Equal(got, want) {
 		t.Errorf("held back: %v, want %v", got, want)

@@ -50,6 +50,7 @@ var detectors = map[string]detector{
 	"votes-are-used-again":             {steps: standsAgain},
 	"overlapping-prefixes-reply-twice": {command: laterPrefixesOverlap},
 	"bus-port-follows-client-port":     {steps: movesClientPortAlone},
+	"acl-load-in-a-migration":          {steps: inOrder(`aclfile`, `MIGRATION IMPORT|AUTH "internal connection"`, `ACL LOAD`), shows: lazyre.New(`signal 11 in ACLLoadFromFile`)},
 	"import-without-replicas":          {steps: inOrder(`min-(replicas|slaves)-to-write[ =][1-9]`, `MIGRATION IMPORT`)},
 	"failover-during-a-script":         {steps: failsOverDuringScript},
 	"sort-is-refused-at-load":          {steps: inOrder(logs, `SORT .*\b(GET|BY)\b.* STORE`, `ACL SETUSER default`, `DEBUG LOADAOF`)},
@@ -65,6 +66,7 @@ var detectors = map[string]detector{
 
 	EmptyConsumerIsNotReplicated:        {unreplicated: func(argv [][]byte) bool { return is(argv[0], "XREADGROUP", "XCLAIM", "XAUTOCLAIM") }},
 	"redelivery-is-not-replicated":      {unreplicated: readsPending},
+	"sort-ties-differ-on-a-replica":     {unreplicated: storesTies},
 	"acked-trim-is-not-replicated":      {unreplicated: trimsWithinANode},
 	"delref-is-not-replicated":          {unreplicated: func(argv [][]byte) bool { return is(argv[0], "XDELEX") && index(argv, "DELREF") > 0 }},
 	"failed-bitfield-is-not-replicated": {unreplicated: func(argv [][]byte) bool { return is(argv[0], "BITFIELD") && index(argv, "FAIL") > 0 }},

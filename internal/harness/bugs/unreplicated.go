@@ -30,3 +30,8 @@ func trimsWithinANode(argv [][]byte) bool {
 	byReference := index(argv, "ACKED") > 0 || index(argv, "DELREF") > 0
 	return is(argv[0], "XTRIM", "XADD") && index(argv, "~") > 0 && byReference
 }
+
+// storesTies matches a SORT that stores its result, and has no rule for equal weights.
+func storesTies(argv [][]byte) bool {
+	return is(argv[0], "SORT") && index(argv, "BY") > 0 && index(argv, "ALPHA") > 0 && index(argv, "STORE") > 0
+}
