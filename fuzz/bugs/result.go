@@ -66,7 +66,7 @@ func (r *Result) Sentence() string {
 	case r.seen.Runs > 0:
 		return fmt.Sprintf("the finding has not shown in %d runs, which are too few for its rate; try --times", r.seen.Runs)
 	}
-	return "the finding could not be tested, because its runs end early or lack a directive or their clock"
+	return "the finding could not be tested, because its runs end early, a step is refused, or they lack a directive or their clock"
 }
 
 // AsTest returns the result as that of a regression test with a name. page describes its failure, and is nil if it has none.

@@ -151,7 +151,7 @@ func (e *Engine) generating() *quirks.List {
 	if e.gate != nil {
 		return e.gate.holds
 	}
-	return e.quirks
+	return e.withoutFailingPackets()
 }
 
 // tryUnsafe runs an unsafe case on the target, and has triage examine a failure.

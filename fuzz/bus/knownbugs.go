@@ -9,12 +9,14 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -36,6 +38,9 @@ func (e *Engine) tryKnownBugs(ctx context.Context, b *batch) (results []result, 
 		if *r = e.tryKnownBug(ctx, cases[i]); r.candidate != nil || r.Held != nil {
 			e.steer.avoid(twin.Judge(cases[i]))
 		}
+		if r.tokens != nil {
+			e.env.Bugs.TriedPacket(cases[i].Header.RedisBug.Name, r.candidate == nil)
+		}
 		e.submit(ctx, b, r, func() {})
 	})
 	for i, r := range results {
@@ -44,6 +49,12 @@ func (e *Engine) tryKnownBugs(ctx context.Context, b *batch) (results []result, 
 		}
 	}
 	return results, failed
+}
+
+// withoutFailingPackets adds a hold for each known bad packet that breaks the target, according to the campaign's collection of bugs. A
+// hold also matches a packet that has other flaws besides, which could only show the same bug under another stack.
+func (e *Engine) withoutFailingPackets() *quirks.List {
+	return e.quirks.WithBugs(e.env.Bugs.FailingPackets())
 }
 
 func urgency(c *scenario.Case) int {
@@ -78,12 +89,16 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case) (r result) {
 	if e.asksReference() {
 		cfg := e.aloneConfig()
 		cfg.Target, cfg.Proven = e.env.Oracle, nil
-		reference.Go(func() { ofReference = cause.Of(c, runUntilFailure(asking, c, cfg)) })
+		reference.Go(func() { ofReference = cause.Of(c, runUntilFailure(asking, c, cfg, attempts(c))) })
 		if c.Header.RedisBug.Effect != "hang" { // the driver notes a crash even in a run that is cut off, and it would stay unclear
 			ctx = asking
 		}
 	}
-	res := runUntilFailure(ctx, c, e.aloneConfig())
+	times := attempts(c)
+	if slices.Contains(e.env.Bugs.FailingPackets(), c.Header.RedisBug.Name) { // a pass takes it off the checklist
+		times = max(times, judge.OftenEnough)
+	}
+	res := runUntilFailure(ctx, c, e.aloneConfig(), times)
 	causes := cause.Of(c, res)
 	if ctx.Err() != nil || res.Verdict != verdict.Pass && causes == nil {
 		return r
@@ -106,10 +121,10 @@ func (e *Engine) asksReference() bool {
 	return e.referenceKind() == refkind.OtherBuild && (e.gate != nil || triage.CanAsk(e.env.Oracle, e.env.Target))
 }
 
-// runUntilFailure gives the case of a known bug its [attempts], and returns the last.
-func runUntilFailure(ctx context.Context, c *scenario.Case, cfg runner.Config) *verdict.Result {
+// runUntilFailure runs a case at most so many times, and returns the last result.
+func runUntilFailure(ctx context.Context, c *scenario.Case, cfg runner.Config, times int) *verdict.Result {
 	res := runner.Run(ctx, c, cfg)
-	for left := attempts(c) - 1; left > 0 && res.Verdict == verdict.Pass; left-- {
+	for left := times - 1; left > 0 && res.Verdict == verdict.Pass; left-- {
 		res = runner.Run(ctx, c, cfg)
 	}
 	return res

@@ -146,10 +146,13 @@ func (s *Summary) listedBugs() (pages []*bugpage.Page) {
 	return slices.DeleteFunc(pages, func(p *bugpage.Page) bool { return tracker.IsWithheld(p.ID) })
 }
 
-// replayedFailures returns the bugs that fail the campaign without a finding: they have regressed, a replay has reproduced them, or a killed
-// campaign has left them unreported.
+// replayedFailures returns the bugs that fail the campaign without a finding: they have regressed, a replay has reproduced them, an earlier
+// campaign has left them unannounced, or they are the checklist of known bad packets.
 func (s *Summary) replayedFailures() []*bugpage.Page {
-	return slices.DeleteFunc(s.listedBugs(), func(p *bugpage.Page) bool { return !tracker.Status(p.Status).Fails() || s.groupOf(p.ID) != nil })
+	return slices.DeleteFunc(s.listedBugs(), func(p *bugpage.Page) bool {
+		g := s.groupOf(p.ID)
+		return !tracker.Status(p.Status).Fails() || g != nil && g.Outcome() != outcome.Duplicate
+	})
 }
 
 // showsBugs reports whether no bug of the collection has to be withheld. Any bug that an earlier campaign has found may have shipped since.
@@ -166,7 +169,7 @@ func (s *Summary) showsBugs() bool {
 // addBugs adds the listed bugs to run, which presents the campaign as a run of cases.
 func (s *Summary) addBugs(run *evidence.Summary) {
 	if s.Bugs != nil {
-		run.Bugs.Headline = s.Bugs.Headline()
+		run.Bugs.Headline, run.Bugs.Joined = s.Bugs.Headline(), s.Bugs.Joined
 		run.Bugs.Others = slices.DeleteFunc(s.listedBugs(), func(p *bugpage.Page) bool { return tracker.Status(p.Status).Fails() })
 	}
 	for _, p := range s.replayedFailures() {

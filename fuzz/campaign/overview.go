@@ -76,6 +76,9 @@ func (s *Summary) leftOut() (lines []string) {
 			lines = append(lines, fmt.Sprintf("episodes in which the target stalls in virtual time only: %d; %s has an input", g.Count, g.Dir))
 		}
 	}
+	if s.Bugs != nil && s.Bugs.Unreduced > 0 {
+		lines = append(lines, fmt.Sprintf("bugs that are not reduced yet: %d; the next campaign reduces and announces them", s.Bugs.Unreduced))
+	}
 	if s.Bugs != nil && s.Bugs.Unreadable > 0 {
 		lines = append(lines, fmt.Sprintf("files of bugs that cannot be read: %d; %s lists them", s.Bugs.Unreadable, s.Bugs.Index))
 		lines = append(lines, s.Bugs.Problems...)
@@ -139,11 +142,7 @@ func (s *Summary) details() []string {
 	} else {
 		fmt.Fprintf(&b, "evidence: %s (continue with --resume %s)\n", s.Dir, s.Dir)
 	}
-	lines := strings.Split(strings.TrimSpace(b.String()), "\n")
-	if s.Bugs != nil {
-		lines = append(lines, s.Bugs.Joined...)
-	}
-	return lines
+	return strings.Split(strings.TrimSpace(b.String()), "\n")
 }
 
 // A line of counts has namesShown names, of at most maxName bytes. summary.json has all.

@@ -164,18 +164,28 @@ func (f *finding) Describe(p subject.Proof) subject.Description {
 		head += subject.RealTimeMark + p.RealTime + "\n"
 	}
 	_, detail, _ := strings.Cut(f.violation.Detail, "\n")
-	return scheduleinput.Describe(append([]byte(head), saved(f.input.Schedule)...), f.cause(), detail)
+	d := scheduleinput.Describe(append([]byte(head), saved(f.input.Schedule)...), f.cause(), detail)
+	d.Timeline = f.timeline
+	return d
+}
+
+func (f *finding) timeline() []byte {
+	target, reference := f.failed, f.other
+	if f.ofOracle {
+		target, reference = reference, target
+	}
+	return timelinePage(f.violation.Key(), f.input.Text(), target, reference)
 }
 
 func (f *finding) Files(_ context.Context, p subject.Proof) []evidence.File {
-	target, reference, side := f.failed, f.other, "target"
+	side := "target"
 	if f.ofOracle {
-		target, reference, side = reference, target, "oracle"
+		side = "oracle"
 	}
 	files := []evidence.File{
 		{Name: scheduleFile, Data: f.Describe(p).Text},
 		{Name: "original.schedule", Data: saved(f.input.drawn)},
-		{Name: "timeline.html", Data: timelinePage(f.violation.Key(), f.input.Text(), target, reference)},
+		{Name: "timeline.html", Data: f.timeline()},
 		{Name: "history.txt", Data: f.failed.History},
 	}
 	for _, lane := range f.failed.Lanes {

@@ -157,7 +157,7 @@ func (s *Summary) WithoutShipped() *Summary {
 			private[name] = true
 		}
 	}
-	if len(private) == 0 && s.Open == nil && s.Bugs.Others == nil && s.Campaign == nil {
+	if len(private) == 0 && s.Open == nil && s.Bugs.Others == nil && s.Bugs.Joined == nil && s.Campaign == nil {
 		return s
 	}
 	ofOthers := func(byCase map[string]string) map[string]string {

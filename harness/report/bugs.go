@@ -60,6 +60,12 @@ func (f *finding) pages() (pages []*bugpage.Page) {
 	return pages
 }
 
+// isOfCollection reports whether a finding is a bug in the campaign's collection. Only those have a status.
+func (f *finding) isOfCollection() bool {
+	pages := f.pages()
+	return pages != nil && pages[0].Status != ""
+}
+
 // bugs writes pages, each of which can be folded.
 func (m *markdown) bugs(indent string, pages []*bugpage.Page, open bool) {
 	tag := "<details>"

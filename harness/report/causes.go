@@ -243,6 +243,9 @@ func (f *finding) isDifference() bool {
 // conclusion sums up a run that did not pass: what was found, and in how many cases.
 func conclusion(s *evidence.Summary, list []finding) string {
 	var parts []string
+	if s.Bugs.Headline != "" { // that counts the bugs
+		list = slices.DeleteFunc(slices.Clone(list), func(f finding) bool { return f.isOfCollection() })
+	}
 	difference, unclear := "new difference", "inconclusive case"
 	switch {
 	case s.Witness == noReference:

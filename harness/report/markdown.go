@@ -42,6 +42,9 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 		fresh, open = open, nil
 	}
 	m.list(fresh, maxFull)
+	for _, line := range s.Bugs.Joined {
+		fmt.Fprintf(m, "\n- %s\n", prose(line))
+	}
 	m.bugs("", s.Bugs.Others, false)
 	if s.Campaign != nil && s.Campaign.Index != "" {
 		fmt.Fprintf(m, "\nAll bugs are in [%s](<%s>).\n", code(s.Campaign.Index), s.Campaign.IndexLink)

@@ -51,6 +51,9 @@ func resultText(s *evidence.Summary, list []finding, dir string, opts Options) s
 	for _, step := range nextSteps(s, list, dir) {
 		lines = append(lines, "next: "+step)
 	}
+	for _, line := range s.Bugs.Joined {
+		lines = append(lines, visible(line))
+	}
 	lines = append(lines, tally, s.Bugs.Headline)
 	if len(list) > 0 {
 		lines = append(lines, conclusion(s, list))

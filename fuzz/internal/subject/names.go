@@ -1,6 +1,7 @@
 package subject
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -69,3 +70,11 @@ func CaseTrigger(c *scenario.Case, line int, state bool) (trigger []string) {
 func Avoidable(names []string) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return setsUp.MatchString(name) || reveals.MatchString(name) })
 }
+
+// bareCommand matches the name of a command at the start of a feature, with its subcommand if it has any.
+var bareCommand = lazyre.New(`^((ACL|CLIENT|CLUSTER|COMMAND|COMMANDLOG|CONFIG|DEBUG|FUNCTION|HOTKEYS|LATENCY|MEMORY|MODULE|OBJECT|PUBSUB|` +
+	`SCRIPT|SLOWLOG|XGROUP|XINFO) )?[A-Z]\S*`)
+
+// WithoutOptions returns "SET" for the feature "SET NX", and "CLIENT KILL" for "CLIENT KILL TYPE". It leaves a feature that is no command,
+// such as a directive, as it is.
+func WithoutOptions(feature string) string { return cmp.Or(bareCommand.FindString(feature), feature) }

@@ -243,4 +243,6 @@ type Description struct {
 	Trigger []string
 	// Script shows the failure without slotdiff. It may be nil.
 	Script []byte
+	// Timeline returns a chart of the run, as HTML. It may be nil.
+	Timeline func() []byte
 }

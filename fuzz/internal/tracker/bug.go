@@ -3,7 +3,7 @@
 // package judge.
 //
 // A folder has the record bug.txt, the reproducer, its page and its script. variants holds other ways to the bug, and earlier the files
-// from before a reduction. A record begins with its format, "bug 2" or "bug 1", and has one field on each line; lines that begin with # are
+// from before a reduction. The known bad packets share one folder, with a checklist in the place of a reproducer. A record begins with its format, "bug 2" or "bug 1", and has one field on each line; lines that begin with # are
 // comments.
 //
 // Invariant: a collection only grows. No reproducer is deleted or replaced by that of another failure, nothing that a person has written is
@@ -79,6 +79,8 @@ type Bug struct {
 	Row string
 	// OfTable is set if the reproducer comes from that row of the table.
 	OfTable bool
+	// MayWait is set if the next campaign can reduce a long reproducer before it announces the bug. It is not stored.
+	MayWait bool
 	Reproducer
 }
 
@@ -100,9 +102,10 @@ type Reproducer struct {
 	Steps   int
 	// Trigger names what a small reproducer needs, such as its commands and directives.
 	Trigger []string
-	// Page and Script follow from a run. A bug that was only read from its folder has neither.
-	Page   *bugpage.Page
-	Script []byte
+	// Page, Script and Timeline follow from a run. A bug that was only read from its folder has none of them.
+	Page     *bugpage.Page
+	Script   []byte
+	Timeline func() []byte
 }
 
 // IsFiled reports whether a bug belongs to a collection or to the table of bugs. Any other is a failure that has yet to be matched.
@@ -113,6 +116,12 @@ func (r *Reproducer) hasInput() bool { return r.Kind != "" }
 
 // IsSmall reports whether a reproducer has little more than its trigger.
 func (r *Reproducer) IsSmall() bool { return r.Reduced || r.Steps <= subject.FewSteps }
+
+// AwaitsReduction reports whether a bug that this campaign has found is left for the next one to reduce and announce. A crash, a hang and
+// a sanitizer's report never wait.
+func (b *Bug) AwaitsReduction() bool {
+	return b.MayWait && b.Status == New && !b.IsSmall() && !b.Signature.OfProcess() && !b.Signature.Halts()
+}
 
 // keptApart is what people write after "duplicate of:" so that no campaign joins a bug with another.
 const keptApart = "none"

@@ -33,8 +33,10 @@ type Collection struct {
 	// build names the target, with the date.
 	build   string
 	entries []*entry
-	// joined has a line for each folder that has turned out to be a duplicate, and problems one for each that cannot be read.
+	// joined has a line for each new variant and each folder that has turned out to be a duplicate. problems has one for each file that cannot
+	// be read.
 	joined, problems []string
+	checklist        checklist
 	// claimedUnclear has the folders that [Collection.ClaimUnclear] has returned.
 	claimedUnclear []string
 	// avoidance is by fuzzer.
@@ -78,6 +80,8 @@ type entry struct {
 	damaged bool
 	// claimed is set once a review has taken it, and reducing once a reduction has.
 	claimed, reducing bool
+	// rowPasses is set once the reproducers that the table has for its row have passed.
+	rowPasses bool
 }
 
 func (e *entry) main() *entry { return cmp.Or(e.duplicateOf, e) }
@@ -120,6 +124,7 @@ func read(dir string) *Collection {
 	}
 	slices.SortStableFunc(c.entries, func(a, b *entry) int { return strings.Compare(a.First, b.First) }) // it begins with the date
 	c.problems = append(c.problems, c.link()...)
+	c.readChecklist()
 	return c
 }
 
@@ -237,13 +242,13 @@ func (c *Collection) store(b, earlier *Bug) {
 	}
 }
 
-// Reported writes the index, and opens the bugs that a campaign has reported as new or back. It returns the first error in writing any file.
+// Reported writes the index, and opens the bugs that a campaign has announced as new or back. It returns the first error in writing any file.
 func (c *Collection) Reported() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.writeIndex()
 	for _, e := range c.entries {
-		if e.Status.Fails() {
+		if e.Status.Fails() && !e.AwaitsReduction() {
 			c.update(e, func(b *Bug) { b.Status = Open })
 		}
 	}

@@ -25,6 +25,7 @@ func (b *Bug) Described() *bugpage.Page {
 	p.Unreduced = !b.IsSmall()
 	if row := bugs.Named(b.Row); row != nil {
 		p.Row = strings.Join(append([]string{row.Name}, row.Upstream...), ", ")
+		p.Cause, p.Upstream = row.What+".", strings.Join(row.UpstreamLinks(), " ")
 	}
 	switch {
 	case b.Hits > 0:
@@ -37,6 +38,9 @@ func (b *Bug) Described() *bugpage.Page {
 	}
 	if b.Script != nil {
 		p.Script = "python3 " + ScriptFile + " ./my-server"
+	}
+	if b.Timeline != nil {
+		p.Timeline = timelineFile
 	}
 	return p
 }

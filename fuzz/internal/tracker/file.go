@@ -3,6 +3,7 @@ package tracker
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -23,12 +24,14 @@ func (c *Collection) File(found *Bug) *Bug {
 		return e.main().Bug
 	}
 	e := c.match(found)
+	if c.belongsOnChecklist(found, e) {
+		return c.checkOff(found, e)
+	}
 	switch {
 	case e == nil:
 		e = c.add(found)
 	case c.isWorthKeeping(found, e):
 		e = c.addVariant(e.main(), found)
-		c.update(e.main(), func(b *Bug) { b.Last = c.build })
 	}
 	c.seen(e)
 	return e.main().Bug
@@ -42,17 +45,18 @@ func (b *Bug) isReductionOf(e *entry) bool {
 // trigger.
 func (c *Collection) match(found *Bug) *entry {
 	return cmp.Or(
-		c.first(func(e *entry) bool { return Same(e.Bug, found) && e.reproduces() && e.standsFor(found) }),
-		c.first(func(e *entry) bool { return Same(e.Bug, found) && e.reproduces() }),
-		c.first(func(e *entry) bool { return Same(e.Bug, found) && e.main().Status != Fixed }),
-		c.first(func(e *entry) bool { return Same(e.Bug, found) }),
-		c.first(found.isListedWith),
+		c.first(func(e *entry) bool { return e.isSame(found) && e.reproduces() && e.standsFor(found) }),
+		c.first(func(e *entry) bool { return e.isSame(found) && e.reproduces() }),
+		c.first(func(e *entry) bool { return e.isSame(found) && e.main().Status != Fixed }),
+		c.first(func(e *entry) bool { return e.isSame(found) }),
 	)
 }
 
-// isListedWith reports whether the table of bugs lists b as another reproducer of e's bug. A new stack is still a new bug.
-func (b *Bug) isListedWith(e *entry) bool {
-	return b.OfTable && b.Row == e.Row && b.Inherited == e.Inherited && !b.Signature.HasStack()
+// isSame is [Same], with the row of the entry's bug if its own reproducer has none.
+func (e *entry) isSame(found *Bug) bool {
+	known := *e.Bug
+	known.Row = cmp.Or(e.Row, e.main().Row)
+	return Same(&known, found)
 }
 
 func (e *entry) standsFor(found *Bug) bool {
@@ -88,7 +92,7 @@ func (c *Collection) Match(found *Bug) *Bug {
 	if e := c.match(found); e != nil && e.reproduces() {
 		return e.main().Bug
 	}
-	return nil
+	return c.listing(found)
 }
 
 // seen notes that the target has the failure of an entry. That changes no file of a bug which was open and failing.
@@ -118,16 +122,22 @@ func (c *Collection) add(found *Bug) *entry {
 	return c.insert(id, *found)
 }
 
-// addVariant keeps another reproducer of a bug, in a folder below that of the bug.
+// addVariant keeps another reproducer of a bug, in a folder below that of the bug, and notes that for the campaign's summary.
 func (c *Collection) addVariant(main *entry, found *Bug) *entry {
 	variant := *found
 	variant.Status = Open
 	e := c.find(variantID(main.ID, found))
 	if e == nil {
 		e = c.insert(variantID(main.ID, found), variant)
+		c.noteVariant(e, main)
 	}
 	e.duplicateOf = main
+	c.update(main, func(b *Bug) { b.Last, b.Row = c.build, cmp.Or(b.Row, found.Row) })
 	return e
+}
+
+func (c *Collection) noteVariant(e, main *entry) {
+	c.joined = append(c.joined, fmt.Sprintf("new variant of %s: %s", main.ID, e.Title))
 }
 
 func variantID(of string, variant *Bug) string {

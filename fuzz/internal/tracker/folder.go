@@ -25,6 +25,9 @@ const (
 	ScriptFile = "repro.py"
 )
 
+// timelineFile is in the folder of a bug or a finding of fuzz cluster.
+const timelineFile = "timeline.html"
+
 // variantsDir, in a bug's folder, has a folder for each further reproducer.
 const variantsDir = "variants"
 
@@ -126,7 +129,7 @@ func (b *Bug) Files() []evidence.File {
 }
 
 // ownFiles names the files that describe a bug's reproducer.
-func (b *Bug) ownFiles() []string { return []string{b.Kind.File(), PageFile, ScriptFile} }
+func (b *Bug) ownFiles() []string { return []string{b.Kind.File(), PageFile, ScriptFile, timelineFile} }
 
 // write brings a bug's folder up to date. earlier is nil for a new bug. Each file is replaced atomically, and the record comes last, so a
 // kill leaves no bug without its reproducer.
@@ -147,6 +150,11 @@ func (b *Bug) write(dir string, earlier *Bug) error {
 			if err := writeIfMissing(filepath.Join(dir, f.Name), f.Data); err != nil {
 				return err
 			}
+		}
+	}
+	if file := filepath.Join(dir, timelineFile); b.Timeline != nil && !exists(file) {
+		if err := fileutil.Replace(file, b.Timeline()); err != nil {
+			return err
 		}
 	}
 	return b.writeRecord(filepath.Join(dir, RecordFile), earlier)

@@ -24,10 +24,13 @@ const IndexFile = ".github/README.md"
 // indexMark begins an index. A file without it is the user's.
 const indexMark = "<!-- slotdiff rewrites this file for as long as it begins with this line. -->\n"
 
+// unreduced is the section of the bugs that the next campaign announces.
+const unreduced Status = "unreduced"
+
 var sections = []struct {
 	status  Status
 	heading string
-}{{New, "New"}, {Back, "Back"}, {Fixed, "Fixed"}, {Open, "Open"}, {Intended, "Intended"}}
+}{{New, "New"}, {Back, "Back"}, {unreduced, "Not reduced yet"}, {Fixed, "Fixed"}, {Open, "Open"}, {Intended, "Intended"}}
 
 func (c *Collection) writeIndex() {
 	if c.dir == "" {
@@ -80,6 +83,8 @@ func (c *Collection) index() []byte {
 func (c *Collection) section(e *entry) Status {
 	isNewInTarget := !e.wasStored() && e.Inherited != Yes
 	switch merged := c.build == ""; {
+	case e.AwaitsReduction():
+		return unreduced
 	case merged && e.Status == Open && e.was == Fixed:
 		return Back
 	case merged && e.Status == Open && isNewInTarget:
@@ -108,14 +113,11 @@ func (b *Bug) effect() int {
 }
 
 func (b *Bug) rank() int {
-	if b.isCatalogedPacket() {
+	if b.isCatalogedPacket() || b.ID == ChecklistID {
 		return len(effects)
 	}
 	return b.effect()
 }
-
-// isCatalogedPacket reports whether a bug is one of the dozens of packets that are known to break Redis, and so most of its forks.
-func (b *Bug) isCatalogedPacket() bool { return b.Kind == Case && b.Row != "" }
 
 // table lists bugs with one status. today begins with a date.
 func table(entries []*entry, today string) string {
@@ -131,13 +133,16 @@ func table(entries []*entry, today string) string {
 			continue
 		}
 		effect := effects[e.effect()]
+		if e.ID == ChecklistID {
+			effect = "checklist"
+		}
 		if e.Inherited == Yes {
 			effect += ", also in the reference"
 		}
 		rows = fmt.Appendf(rows, "| %s | %s | %s | %s | %s |\n", link(e.Title, e.ID), effect, cell(withoutBuildID(e.First)), last(e), noteCell(e.Note))
 	}
 	if packets != nil {
-		rows = fmt.Appendf(rows, "| <details><summary>Cataloged bus packets (%d)</summary>%s</details> | | | | |\n", len(packets), strings.Join(packets, ", "))
+		rows = fmt.Appendf(rows, "| <details><summary>Known bad packets with folders of their own (%d)</summary>%s</details> | | | | |\n", len(packets), strings.Join(packets, ", "))
 	}
 	return string(rows)
 }

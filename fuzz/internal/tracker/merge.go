@@ -29,6 +29,7 @@ func (c *Collection) Merge(dirs ...string) (added int, _ error) {
 		for _, other := range from.entries {
 			c.mergeEntry(other, from.Folder(other.ID))
 		}
+		c.mergeChecklist(&from.checklist)
 	}
 	c.link()
 	c.writeIndex()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -48,6 +49,7 @@ func (c *Collection) Review(ctx context.Context, replayer Replayer) {
 		c.note(due[i], Replay(ctx, replayer, b, Effort{passed: b.Passes, most: campaignRuns}))
 		return true
 	})
+	c.reviewRows(ctx, replayer, due)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range due {
@@ -74,7 +76,7 @@ func (c *Collection) note(e *entry, r Result) {
 	switch {
 	case r.Shows():
 		c.update(e, func(b *Bug) {
-			b.Page, b.Script = r.Shown.Page, r.Shown.Script
+			b.Page, b.Script, b.Timeline = r.Shown.Page, r.Shown.Script, r.Shown.Timeline
 			b.Cause = cmp.Or(b.Cause, r.Shown.Cause)
 			b.identifyBy(r.Shown.Signature)
 			b.lowerRate(r)
@@ -106,16 +108,26 @@ func (b *Bug) lowerRate(r Result) {
 
 // isRaceOf reports whether b is a race that was last seen on this same build, which therefore cannot contain a fix.
 func (b *Bug) isRaceOf(build string) bool {
-	_, last, _ := strings.Cut(b.Last, buildWord)
-	return b.isRace() && last != "" && strings.HasSuffix(build, buildWord+last)
+	return b.isRace() && isSameBuild(b.Last, build)
 }
 
-// closeIfFixed marks a bug as fixed once all its reproducers have passed often enough.
+// isSameBuild compares two texts of [Sighting]. It is false for a server whose builds cannot be told apart.
+func isSameBuild(a, b string) bool {
+	_, id, _ := strings.Cut(a, buildWord)
+	return id != "" && strings.HasSuffix(b, buildWord+id)
+}
+
+// closeIfFixed marks a bug as fixed once all its reproducers have passed often enough, and those of its row too.
 func (c *Collection) closeIfFixed(main *entry) {
-	mayFail := func(e *entry) bool { return e.present == Yes || e.damaged || e.hasInput() && e.present != No }
-	if main.Status != Fixed && !slices.ContainsFunc(c.family(main), mayFail) && !c.isRaceWithLiveStack(main) {
+	if c.passesItsOwn(main) && (main.rowPasses || c.ofRow(main) == nil) {
 		c.update(main, func(b *Bug) { b.Status, b.FixedIn = Fixed, c.build })
 	}
+}
+
+// passesItsOwn reports whether a bug is not yet marked as fixed, although all reproducers in its folder have passed often enough.
+func (c *Collection) passesItsOwn(main *entry) bool {
+	mayFail := func(e *entry) bool { return e.present == Yes || e.damaged || e.hasInput() && e.present != No }
+	return main.Status != Fixed && !slices.ContainsFunc(c.family(main), mayFail) && !c.isRaceWithLiveStack(main)
 }
 
 // isRaceWithLiveStack reports whether another bug still shows the stack of a race. The race's own passes may then only mean that it has become rarer.
@@ -124,7 +136,8 @@ func (c *Collection) isRaceWithLiveStack(e *entry) bool {
 	return e.isRace() && e.Signature.HasStack() && c.first(showsIt) != nil
 }
 
-// Reduce shrinks the stored reproducers that are still long, crashes first and then the shortest, until ctx ends. budget limits each reduction.
+// Reduce shrinks the stored reproducers that are still long, until ctx ends: first those of the bugs that this campaign announces, then
+// crashes, then the shortest. budget limits each reduction.
 func (c *Collection) Reduce(ctx context.Context, replayer Replayer, budget time.Duration) {
 	const atOnce = 2
 	due := c.claim(replayer, func(e *entry) bool {
@@ -134,7 +147,7 @@ func (c *Collection) Reduce(ctx context.Context, replayer Replayer, budget time.
 	})
 	slices.SortStableFunc(due, func(x, y *entry) int {
 		a, b := c.current(x), c.current(y)
-		return cmp.Or(a.effect()-b.effect(), a.Steps-b.Steps)
+		return cmp.Or(a.Status.order()-b.Status.order(), a.effect()-b.effect(), a.Steps-b.Steps)
 	})
 	parallel.Repeat(ctx, len(due), atOnce, func(i int) bool {
 		limited, cancel := context.WithTimeout(ctx, budget)
@@ -175,18 +188,36 @@ func (c *Collection) shrunk(e *entry, small *Bug) {
 	}
 }
 
-// joinDuplicates marks each open bug that is the [Same] as an older one. Both keep their folders.
+// joinDuplicates joins each bug that is the [Same] as an older one. One that has been announced keeps its folder, because an issue may link
+// to that. The folders of known bad packets stay as they are, because the checklist stands for them.
 func (c *Collection) joinDuplicates() {
-	open := c.where(func(e *entry) bool {
+	unfixed := c.where(func(e *entry) bool {
 		identified := e.Signature.HasStack() || e.IsSmall()
-		return e.duplicateOf == nil && e.Status == Open && e.present == Yes && identified
+		return e.duplicateOf == nil && (e.Status == Open || e.Status == New) && e.present == Yes && identified && !e.isCatalogedPacket()
 	})
-	for i, e := range open {
-		at := slices.IndexFunc(open[:i], func(older *entry) bool { return Same(older.Bug, e.Bug) })
-		if at >= 0 && e.DuplicateOf == "" {
-			c.update(e, func(b *Bug) { b.DuplicateOf = open[at].ID })
-			c.joined = append(c.joined, fmt.Sprintf("%s is a duplicate of %s", e.ID, open[at].ID))
+	slices.SortStableFunc(unfixed, func(a, b *entry) int { return b.Status.order() - a.Status.order() }) // the announced ones first
+	for i, e := range unfixed {
+		at := slices.IndexFunc(unfixed[:i], func(older *entry) bool { return Same(older.Bug, e.Bug) })
+		switch {
+		case at < 0 || e.DuplicateOf != "" || !e.wasStored() && e.Status == New: // the finding of this campaign names its folder
+		case e.Status == New && c.moveToVariants(e, unfixed[at].main()):
+		default:
+			c.update(e, func(b *Bug) { b.Status, b.DuplicateOf = Open, unfixed[at].ID })
+			c.joined = append(c.joined, fmt.Sprintf("%s is a duplicate of %s", e.ID, unfixed[at].ID))
 			c.link()
 		}
 	}
+}
+
+// moveToVariants makes a bug that has never been announced a variant of another, and reports whether that was possible.
+func (c *Collection) moveToVariants(e, main *entry) bool {
+	id := variantID(main.ID, e.Bug)
+	if len(c.family(e)) > 1 || os.MkdirAll(filepath.Dir(c.Folder(id)), 0o755) != nil || os.Rename(c.Folder(e.ID), c.Folder(id)) != nil {
+		return false
+	}
+	e.Bug = new(*e.Bug)
+	e.ID, e.duplicateOf = id, main
+	c.update(e, func(b *Bug) { b.Status = Open })
+	c.noteVariant(e, main)
+	return true
 }

@@ -6,25 +6,47 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
-// Same reports whether a failure is a known bug. It runs nothing.
+// This file has the one rule of identity.
+
+// Same reports whether a failure is a known bug. It runs nothing. The first of these that applies decides:
 //
-// A failure with a stack is the bug with that stack, and a broken rule of the protocol the bug that breaks it. Any other is the bug that breaks
-// the same check with the same reduced input. An input on which only the target fails is never the same bug as one on which the reference fails too.
+//  1. An input on which only the target fails is never the same bug as one on which the reference fails too.
+//  2. If both have a row in the table of bugs, the row decides.
+//  3. If either has a stack, the stack decides.
+//  4. A broken rule of the cluster protocol is one bug, whichever faults have brought it to light.
+//  5. Otherwise the check, the symptom and the guilty command of the reduced input must all be the same.
 func Same(known, found *Bug) bool {
 	switch {
 	case known.Inherited != found.Inherited && known.Inherited != Unknown && found.Inherited != Unknown:
 		return false
+	case known.Row != "" && found.Row != "":
+		return known.Row == found.Row
+	}
+	return failsAlike(known, found)
+}
+
+// failsAlike is [Same] from its third rule on.
+func failsAlike(known, found *Bug) bool {
+	switch {
 	case known.Signature.HasStack() || found.Signature.HasStack():
 		return known.HasStackOf(found.Signature)
-	case known.Kind == Schedule && found.Kind == Schedule && namesRule(known.Signature):
+	case known.Kind != found.Kind:
+		return false
+	case known.Kind == Schedule && namesRule(known.Signature):
 		return known.Signature == found.Signature
+	case bytes.Equal(known.Text, found.Text):
+		return known.check() == found.check()
+	case known.IsSmall() != found.IsSmall(): // the guilty command of one is not known yet
+		return known.Kind == Case && known.symptom() == found.symptom() && known.culprit() == found.culprit() // a case ends at it
 	}
-	return known.Kind == found.Kind && known.check() == found.check() && sameInput(known, found)
+	return known.generalSymptom() == found.generalSymptom() && (!known.IsSmall() || known.culprit() == found.culprit())
 }
 
 // namesRule reports whether a failure is a broken rule of the cluster protocol, which all kinds of fault can bring to light.
@@ -43,30 +65,29 @@ func (b *Bug) identifyBy(s failure.Signature) {
 	}
 }
 
-// sameInput compares two reproducers by their triggers. While neither is reduced, only their symptoms can tell them apart.
-func sameInput(a, b *Bug) bool {
+// culprit returns the guilty command of a small reproducer, without its options. It is empty if the bug needs no input. A schedule has no
+// commands, so its kinds of event stand for one.
+func (b *Bug) culprit() string {
 	switch {
-	case bytes.Equal(a.Text, b.Text):
-		return true
-	case !a.IsSmall() && !b.IsSmall():
-		return a.symptom() == b.symptom()
-	case len(a.Trigger) == 0 && a.IsSmall() != b.IsSmall(): // one needs no input, and the other's trigger is unknown
-		return false
+	case len(b.Trigger) == 0:
+		return ""
+	case b.Kind == Schedule:
+		return strings.Join(slices.Sorted(slices.Values(b.Trigger)), ", ")
+	case b.Kind == Case: // a second command only reads what the first has broken
+		return b.Trigger[0]
 	}
-	return covers(a.Trigger, b.Trigger) && covers(b.Trigger, a.Trigger)
+	return subject.WithoutOptions(b.Trigger[len(b.Trigger)-1])
 }
 
-// covers reports whether each feature of other is in trigger. A bare command stands for itself with any option, because a reduction cannot always
-// drop a needless one.
-func covers(trigger, other []string) bool {
-	for _, feature := range other {
-		if !slices.ContainsFunc(trigger, func(own string) bool {
-			return strings.HasPrefix(own+" ", feature+" ") || strings.HasPrefix(feature, own+" ")
-		}) {
-			return false
-		}
+// typeOfKey ends a symptom such as "a replica differs from its master in the expiry time of a list".
+var typeOfKey = lazyre.New(` of a \S+$`)
+
+// generalSymptom leaves out the type of the key that differs, because a command such as RENAME has the same bug with every type.
+func (b *Bug) generalSymptom() string {
+	if b.Kind == Trace {
+		return typeOfKey.ReplaceAllString(b.symptom(), "")
 	}
-	return true
+	return b.symptom()
 }
 
 // symptom describes how a bug manifests, regardless of its trigger. It is empty if that was not saved.
@@ -79,7 +100,7 @@ func (b *Bug) symptom() string {
 	return key.String()
 }
 
-// check names the check that a failure breaks. The symptom of a trace adds details to it, such as the type of the key that differs.
+// check names the check that a failure breaks. The symptom of a trace begins with it.
 func (b *Bug) check() string {
 	if b.Kind != Trace || IsFatal(b.Signature) {
 		return b.symptom()

@@ -125,35 +125,6 @@ func TestReplaysSufficeForTheRate(t *testing.T) {
 	}
 }
 
-func TestSame(t *testing.T) {
-	const stack, wrong = "crash in f", "invariant replicas differ in a list"
-	bug := func(s failure.Signature, inherited Answer, steps int, trigger ...string) *Bug {
-		text := fmt.Append(nil, s, steps, trigger)
-		return &Bug{Signature: s, Inherited: inherited, Reproducer: Reproducer{Kind: Trace, Text: text, Steps: steps, Trigger: trigger}}
-	}
-	for name, row := range map[string]struct {
-		known, found *Bug
-		same         bool
-	}{
-		"a known stack":                      {bug(stack, No, 1, "GET"), bug(stack, No, 1, "TTL"), true},
-		"a new stack":                        {bug(stack, No, 1, "GET"), bug("crash in g", No, 1, "GET"), false},
-		"an old stack, only on the target":   {bug(stack, Yes, 1, "GET"), bug(stack, No, 1, "GET"), false},
-		"the stack of a regression, on both": {bug(stack, No, 1, "GET"), bug(stack, Yes, 1, "TTL"), false},
-		"no frames":                          {bug("crash signal 11", No, 1, "GET"), bug("crash signal 11", No, 1, "TTL"), false},
-		"the same check and input":           {bug(wrong, No, 1, "DEL"), bug("invariant replicas differ in a set", No, 2, "DEL"), true},
-		"another check":                      {bug(wrong, No, 1, "DEL"), bug("invariant replies are missing", No, 1, "DEL"), false},
-		"a needless option":                  {bug(wrong, No, 1, "SET GET"), bug(wrong, No, 1, "SET"), true},
-		"another option":                     {bug(wrong, No, 1, "SET GET"), bug(wrong, No, 1, "SET NX"), false},
-		"more input":                         {bug(wrong, No, 1, "DEL"), bug(wrong, No, 2, "MULTI", "DEL"), false},
-		"only one is reduced":                {bug(wrong, No, 0), bug(wrong, No, 99), false},
-		"missed while neither is reduced":    {bug(wrong, No, 98), bug(wrong, No, 99), true},
-	} {
-		if Same(row.known, row.found) != row.same {
-			t.Errorf("%s: want %v", name, row.same)
-		}
-	}
-}
-
 func TestShardsAreMerged(t *testing.T) {
 	all, a, b, x := t.TempDir(), t.TempDir(), t.TempDir(), replayer{"GET", "TTL"}
 	for _, dir := range []string{all, a, b} {

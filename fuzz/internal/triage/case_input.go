@@ -50,7 +50,7 @@ func (in caseInput) Avoidable(failure.Signature) []string { return subject.Avoid
 func (caseInput) Virtual() bool { return false }
 
 func (in caseInput) Describe(subject.Proof) subject.Description {
-	symptom := in.finding.cause.Core
+	symptom := symptomOf(in.finding.cause)
 	trigger := slices.DeleteFunc(in.Trigger(), func(name string) bool { return strings.HasPrefix(symptom, name) })
 	return subject.Description{Symptom: symptom, Text: in.Text(), Page: pageOf(in.finding), Trigger: trigger}
 }

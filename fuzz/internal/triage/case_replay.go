@@ -101,6 +101,7 @@ func (t caseReplayer) bugNamedLike(stored *tracker.Bug, f *finding) *tracker.Bug
 }
 
 func (t caseReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
+	defer pauseIfUnannounced(ctx, b)()
 	found, failures, _ := t.show(ctx, b, t.opts.Oracle == nil)
 	at := slices.IndexFunc(failures, b.IsShownBy)
 	if at < 0 || t.opts.Oracle == nil && !found[at].reduced.Header.TargetOnly { // a smaller case needs its answers
@@ -120,6 +121,7 @@ func (t *Triage) bugOf(f *finding) *tracker.Bug {
 	reduced := cataloged || f.report.Tries > 0 && !f.report.OutOfTime
 	b := t.bugOfFailure(in.failure(), subject.Proof{Hits: f.tally.Hits, Runs: f.tally.Runs, Reduced: reduced})
 	b.Seed, b.Row, b.Trigger = c.runSeed(), c.Inherited(), in.Trigger()
+	b.OfTable, b.MayWait = c.isCaseOfItsRow(), t.mayWaitForReduction()
 	t.addCommand(b) // now with the seed
 	return b
 }

@@ -118,7 +118,7 @@ func (j traceRules) file(ctx context.Context, p proof) *Group {
 	if tracked {
 		j.generalize(ctx, &p, bug)
 		filed := j.bugs.File(bug)
-		bug.ID, bug.Status, bug.Row = filed.ID, filed.Status, filed.Row
+		bug.ID, bug.Status, bug.Row, bug.MayWait = filed.ID, filed.Status, filed.Row, filed.AwaitsReduction()
 	}
 	if p.isSmall() && j.isBug(&p) {
 		j.format.Avoid.Hit(f.Input.Avoidable(f.Signature)...)
@@ -226,6 +226,7 @@ func (j *job) asBug(p *proof) *tracker.Bug {
 	b := j.bugOfFailure(p.failure, p.forEngine())
 	b.Fuzzer, b.Cause, b.Status = j.opts.Fuzzer, p.cause().Key(), tracker.New
 	b.Row, b.OfTable, b.ReducedFrom = p.row, p.ofTable, p.reducedFrom
+	b.MayWait = j.mayWaitForReduction() && !j.format.Given
 	if p.excused() || p.listed != nil {
 		b.Status = tracker.Open
 	}
@@ -242,7 +243,7 @@ func (t *Triage) bugOfFailure(f *subject.Failure, p subject.Proof) *tracker.Bug 
 	d := f.Describe(p)
 	b := tracker.OfText(d.Text)
 	b.Cause, b.Signature, b.Steps, b.Virtual = f.Cause.Key(), f.Signature, f.Input.Steps(), f.Input.Virtual()
-	b.Hits, b.Runs, b.Reduced, b.Page, b.Script = p.Hits, p.Runs, p.Reduced, d.Page, d.Script
+	b.Hits, b.Runs, b.Reduced, b.Page, b.Script, b.Timeline = p.Hits, p.Runs, p.Reduced, d.Page, d.Script, d.Timeline
 	t.addCommand(b)
 	if b.IsSmall() {
 		b.Trigger = f.Input.Trigger()

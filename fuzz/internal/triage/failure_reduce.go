@@ -31,8 +31,8 @@ func (j *job) isWorthReducing(p *proof) bool {
 	}
 }
 
-// reduceIfWorthIt reduces a failure within its time budget. The search is paused for a possible regression between two builds. Any other separable
-// input is reduced during the search, and not after it.
+// reduceIfWorthIt reduces a failure within its time budget. The search is paused for a possible regression between two builds, and for a bug
+// that is new to a stored collection. Any other separable input is reduced during the search, and not after it.
 func (j traceRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 	if !j.isWorthReducing(&p) {
 		return p
@@ -51,7 +51,7 @@ func (j traceRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 		defer j.failures.reductions.Add(-1)
 	}
 	limit := j.search
-	if j.reference == refkind.OtherBuild && !p.excused() && !j.likely {
+	if isUrgent := j.reference == refkind.OtherBuild || j.bugs.IsStored() && !j.hasResisted; isUrgent && !p.excused() && !j.likely {
 		defer PauseSearch(ctx)()
 		limit = ctx
 	}

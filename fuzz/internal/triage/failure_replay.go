@@ -58,6 +58,7 @@ func (x inputReplayer) show(ctx context.Context, b *tracker.Bug, attempt int) (r
 }
 
 func (x inputReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
+	defer pauseIfUnannounced(ctx, b)()
 	for attempt := 0; attempt < b.Attempts() && ctx.Err() == nil; attempt++ {
 		run, failures := x.show(ctx, b, attempt)
 		if at := slices.IndexFunc(failures, b.IsShownBy); at >= 0 {
@@ -67,7 +68,7 @@ func (x inputReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug 
 	return nil
 }
 
-// shrink confirms its result even after limit has ended. It does not slow the search down, because the bug has been reported.
+// shrink confirms its result even after limit has ended.
 func (x inputReplayer) shrink(limit context.Context, f *subject.Failure) *tracker.Bug {
 	ctx, cancel := until(context.WithoutCancel(limit), x.running)
 	defer cancel()

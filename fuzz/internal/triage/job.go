@@ -46,6 +46,8 @@ type job struct {
 	likely   bool
 	// announced is set if that bug is older than the campaign.
 	announced bool
+	// hasResisted is set if this campaign has failed to reduce a failure with the same signature. Another try is then not worth a pause.
+	hasResisted bool
 	// others waits for the jobs of stray crashes, and err is the first error of any.
 	others *sync.WaitGroup
 	err    *atomic.Pointer[error]
@@ -112,6 +114,7 @@ func (j *job) triage(ctx context.Context, f *subject.Failure) *Group {
 	if earlier != nil && !j.isDue() {
 		return j.countAs(earlier)
 	}
+	j.hasResisted = earlier != nil && !earlier.isSmall()
 	var continued []byte
 	if earlier != nil && earlier.isBetterStart(f) {
 		f, continued = earlier.failure, earlier.text

@@ -52,6 +52,25 @@ func pageOf(f *finding) *bugpage.Page {
 	return p.Clipped()
 }
 
+var quoted = lazyre.New(`"(?:[^"\\]|\\.)*"`)
+
+// symptomOf returns the phrase for the title of a bug. The key of a broken invariant has placeholders for its numbers and texts, so that one
+// is described in the words of its message.
+func symptomOf(c named) string {
+	if c.fault == nil || c.fault.Kind != verdict.FaultInvariant || c.fault.Report != "" {
+		return c.Core
+	}
+	message, _, _ := strings.Cut(c.fault.Detail, "\n")
+	message, _, _ = strings.Cut(message, ": node ") // the rest is what the driver says of a failed start
+	return quoted.ReplaceAllStringFunc(message, func(text string) string {
+		const longest = 24
+		if len(text) > longest || strings.Contains(text, `\`) {
+			return `"…"`
+		}
+		return text
+	})
+}
+
 // triggerOf returns the last packet or command of a case that ends in a failure. The steps after it only wait for the server.
 func triggerOf(c *scenario.Case) string {
 	packets := runner.Packets(c)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -28,5 +29,17 @@ func TestPageOfACaseHasTheServersArguments(t *testing.T) {
 	}
 	if page := string(failures[0].Files()[0].Data); !strings.Contains(page, "repro.case --oracle recorded --target 'cmd:./my-server --port {port}'") {
 		t.Errorf("the page lacks the arguments:\n%s", page)
+	}
+}
+
+func TestTitleOfABrokenInvariantHasItsOwnWords(t *testing.T) {
+	for detail, want := range map[string]string{
+		`ROLE says "*3\n \"master\"", CLUSTER NODES says slave`:    `ROLE says "…", CLUSTER NODES says slave`,
+		`CLUSTER NODES: "a b" has 2 fields, want at least 8`:       `CLUSTER NODES: "a b" has 2 fields, want at least 8`,
+		"it does not start again: node a: wait for readiness\nlog": "it does not start again",
+	} {
+		if got := symptomOf(named{fault: &verdict.Fault{Kind: verdict.FaultInvariant, Detail: detail}}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

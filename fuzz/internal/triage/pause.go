@@ -4,10 +4,12 @@ import (
 	"context"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
-// A failure that may be new in one of two builds takes dozens of reruns, and decides the exit code. Its fuzzer pauses for it.
+// A failure that may be new in one of two builds takes dozens of reruns, and decides the exit code. Its fuzzer pauses for it. So it does for
+// the reduction of a bug that is about to be announced.
 
 // pauseLog records the calls of [PauseSearch] for one source.
 type pauseLog struct {
@@ -35,6 +37,14 @@ func PauseSearch(ctx context.Context) (resume func()) {
 			}
 		})
 	}
+}
+
+// pauseIfUnannounced is [PauseSearch] for the reduction of a stored bug that this campaign is going to announce.
+func pauseIfUnannounced(ctx context.Context, b *tracker.Bug) (resume func()) {
+	if b.Status != tracker.New {
+		return func() {}
+	}
+	return PauseSearch(ctx)
 }
 
 // AwaitResume returns once the source of ctx is not paused, or ctx ends. It is for an episode that may report many failures.

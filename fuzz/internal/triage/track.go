@@ -80,7 +80,11 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 			found.Inherited = tracker.AnswerOf(g.Ruling.IsInherited())
 		}
 		filed := t.opts.Bugs.File(t.withTrigger(found))
-		found.ID, found.Status = filed.ID, filed.Status
+		found.ID, found.Status, found.MayWait = filed.ID, filed.Status, filed.AwaitsReduction()
+	}
+	if counts && found.AwaitsReduction() {
+		g.Rule(outcome.Unreduced)
+		counts = false
 	}
 	isOpen := tracker.IsFiled(found) && !found.Status.Fails()
 	if isOpen && (counts || g.Outcome() == outcome.VirtualOnly) || t.isUnprovenHit(g, found) {
@@ -95,6 +99,12 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 	found.Last = t.opts.Build
 	g.Inherited, g.Page = cmp.Or(g.Inherited, found.Row), *found.Described()
 	return found.Files()
+}
+
+// mayWaitForReduction reports whether a new bug with a long reproducer is left for the next campaign to announce. A regression between two builds
+// must fail the change that brings it.
+func (t *Triage) mayWaitForReduction() bool {
+	return t.bugs.IsStored() && t.reference != refkind.OtherBuild
 }
 
 // isFirstInherited reports whether a group is an old failure of the target that the campaign has not met before.
@@ -120,14 +130,14 @@ func (t *Triage) isUnprovenHit(g *Group, found *tracker.Bug) bool {
 	return g.Outcome() == outcome.Unconfirmed && found.Signature.HasStack() && t.match(*found) != nil
 }
 
-// isOpenBug reports whether a finding has the symptom and the trigger of a stored bug, and so needs no trial and no reduction.
+// isOpenBug reports whether a finding has the row, or the symptom and the trigger, of a stored bug. It then needs no trial and no reduction.
 func (t *Triage) isOpenBug(f *finding) bool {
 	if !t.bugs.IsStored() || f.cause.Kind.OfOracle() {
 		return false
 	}
 	f.reduced, _ = cut(f.original, f.result)
 	found := t.bugOf(f)
-	if slices.ContainsFunc(t.bugs.Unfixed(tracker.Case), func(b *tracker.Bug) bool {
+	if found.Row != "" || slices.ContainsFunc(t.bugs.Unfixed(tracker.Case), func(b *tracker.Bug) bool {
 		return b.IsSmall() && slices.Equal(b.Trigger, found.Trigger) && tracker.Same(b, found)
 	}) {
 		f.open = t.match(*found)

@@ -31,6 +31,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/confirm"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -267,6 +268,12 @@ func (c *Candidate) Inherited() string {
 		return ""
 	}
 	return c.Case.Header.RedisBug.Name
+}
+
+// isCaseOfItsRow reports whether the case is the one that the table of bugs has for the known bug that it triggers.
+func (c *Candidate) isCaseOfItsRow() bool {
+	row := bugs.Named(c.Inherited())
+	return row != nil && c.Case.Name() == row.Case
 }
 
 // runSeed returns the seed for the runs of the case: that of the run in which the engine saw it, if there is one.

@@ -24,9 +24,12 @@ type Page struct {
 	Title string `json:"title"`
 	Note  string `json:"note,omitempty"`
 	// Row is the bug's name in the table of the references' bugs, with its upstream threads.
-	Row   string `json:"known_as,omitempty"`
-	Build string `json:"build,omitempty"`
-	Rate  string `json:"rate,omitempty"`
+	Row string `json:"known_as,omitempty"`
+	// Cause is what that row says about the bug in the reference, and Upstream has the addresses of those threads.
+	Cause    string `json:"known_cause,omitempty"`
+	Upstream string `json:"upstream,omitempty"`
+	Build    string `json:"build,omitempty"`
+	Rate     string `json:"rate,omitempty"`
 	// RealTime is the rate in real time of a bug that was found in virtual time.
 	RealTime string `json:"real_time,omitempty"`
 	// Unreduced is set if most of the steps may be needless.
@@ -34,7 +37,7 @@ type Page struct {
 	// Setup describes the cluster in a sentence, and Config has the directives of its nodes.
 	Setup  string `json:"setup,omitempty"`
 	Config string `json:"config,omitempty"`
-	// Trigger is the step that has caused a failure. Before a packet, a line says what it is.
+	// Trigger is the step that has caused a failure. Before a packet, a line says what it is. For a long trace, it has the steps that may have.
 	Trigger  string `json:"trigger,omitempty"`
 	Steps    string `json:"steps,omitempty"`
 	Expected string `json:"expected,omitempty"`
@@ -42,6 +45,8 @@ type Page struct {
 	Stack    string `json:"stack,omitempty"`
 	// Diff shows a wrong answer against the right one.
 	Diff string `json:"diff,omitempty"`
+	// Timeline is the file, next to the page, that charts the run of a schedule.
+	Timeline string `json:"timeline,omitempty"`
 	// Arguments are those of the server, as [JoinArguments] writes them.
 	Arguments string `json:"server_arguments,omitempty"`
 	// Script is the command that shows the bug without slotdiff, and Replay the one that does with it.
@@ -62,7 +67,7 @@ type Part struct{ Label, Text, Block string }
 
 // These bound a block, so that a page stays readable and several fit into a comment on GitHub.
 const (
-	maxLines = 60
+	MaxLines = 60
 	maxWidth = 240
 )
 
@@ -75,11 +80,14 @@ func (p *Page) Parts() (parts []Part) {
 	for _, part := range []Part{
 		{"Note", p.Note, ""},
 		{"Known as", p.Row, ""},
+		{"Known cause", p.Cause, ""},
+		{"Upstream", p.Upstream, ""},
 		{"Caused by", "", clip(p.Trigger)},
 		{"Steps", caveat, clip(p.Steps)},
 		{"Expected", p.Expected, ""},
 		{"Actual", p.Actual, clip(p.Stack)},
 		{"Difference", "", clip(p.Diff)},
+		{"Timeline", p.Timeline, ""},
 		{"Rate", p.Rate, ""},
 		{"In real time", p.RealTime, ""},
 		{"Build", p.Build, ""},
@@ -132,8 +140,8 @@ func ArgumentsOf(id oracle.Identity) []string {
 // clip keeps the beginning and the end of a long text.
 func clip(text string) string {
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
-	if omitted := len(lines) - maxLines; omitted > 1 {
-		lines = slices.Replace(lines, maxLines/2, maxLines/2+omitted, fmt.Sprintf("... %d more lines ...", omitted))
+	if omitted := len(lines) - MaxLines; omitted > 1 {
+		lines = slices.Replace(lines, MaxLines/2, MaxLines/2+omitted, fmt.Sprintf("... %d more lines ...", omitted))
 	}
 	for i, line := range lines {
 		lines[i] = safetext.Ellipsis(line, maxWidth)
@@ -155,6 +163,8 @@ func (p Page) Clipped() *Page {
 type List struct {
 	// Headline is such as "2 new, 1 fixed, 9 open".
 	Headline string `json:"headline"`
+	// Joined has a line for each reproducer that has become a variant or a duplicate of another bug.
+	Joined []string `json:"joined,omitempty"`
 	// Others are the bugs that do not fail the campaign.
 	Others []*Page `json:"others,omitempty"`
 }

@@ -49,6 +49,21 @@ type Bug struct {
 	Line int `yaml:"-"` // in the file
 }
 
+// upstreamSites has the address to which each kind of reference in Upstream leads. GitHub forwards the number of a pull request.
+var upstreamSites = strings.NewReplacer(
+	"redis#", "https://github.com/redis/redis/issues/",
+	"valkey#", "https://github.com/valkey-io/valkey/issues/",
+	"CVE-", "https://www.cve.org/CVERecord?id=CVE-",
+)
+
+// UpstreamLinks returns the addresses of the bug's threads and fixes.
+func (b *Bug) UpstreamLinks() (links []string) {
+	for _, reference := range b.Upstream {
+		links = append(links, upstreamSites.Replace(reference))
+	}
+	return links
+}
+
 // Release is a product and a version, or a prefix of one: "valkey-9.1.2".
 type Release string
 

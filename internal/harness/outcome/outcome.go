@@ -47,6 +47,7 @@ const (
 	Rare            Outcome = "rare"
 	Sighted         Outcome = "sighted"
 	Lapsed          Outcome = "lapsed"
+	Unreduced       Outcome = "unreduced"
 
 	Unconfirmed      Outcome = "unconfirmed"
 	VirtualOnly      Outcome = "virtual-only"
@@ -190,6 +191,11 @@ var rules = []Rule{
 		Outcome: Lapsed, Word: WordUnclear, Kind: KindExcused,
 		Reason:  notRepeated,
 		Meaning: "With --bugs, a failure that an earlier campaign could not confirm has stayed away for twelve more runs, and waits no longer.",
+	},
+	{
+		Outcome: Unreduced, Word: WordUnclear, Kind: KindExcused,
+		Reason:  "the next campaign reduces and announces it",
+		Meaning: "With --bugs, a new bug is no crash or hang, and its reproducer is still long. The next campaign reduces it first, and then fails for it.",
 	},
 
 	{

@@ -61,6 +61,8 @@ type Violation struct {
 	Cause, Detail string
 	// Aspect is the property in which two copies of the data differ. It is empty for other checks.
 	Aspect string
+	// Key is the key that has that property.
+	Key string
 	// Step is the step of the request whose answer differs. It is zero for other checks.
 	Step int
 	// Located is set if Cause names a place in the server's code. Otherwise different bugs may share it.

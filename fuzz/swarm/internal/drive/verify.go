@@ -173,7 +173,8 @@ func (r *run) checkData() error {
 				d, unequal := dataset.Compare(data[m], data[n], 0)
 				if skipped += d.Skipped; unequal {
 					return &Violation{
-						Check: Replicas, Cause: "a replica differs from its master in " + d.Aspect, Aspect: d.Aspect, Detail: d.Text(string(m.role), string(n.role)),
+						Check: Replicas, Cause: "a replica differs from its master in " + d.Aspect, Aspect: d.Aspect, Key: d.Key,
+						Detail: d.Text(string(m.role), string(n.role)),
 					}, nil
 				}
 			}

@@ -45,7 +45,7 @@ func (r *run) checkAfter(operation string) error {
 	}
 	d, unequal := dataset.Compare(before, after, slack)
 	if r.Facts.Add(outcome.Timers, d.Skipped); unequal {
-		r.add(&Violation{Check: check, Cause: what + " changes " + d.Aspect, Aspect: d.Aspect, Detail: d.Text("before", "after")})
+		r.add(&Violation{Check: check, Cause: what + " changes " + d.Aspect, Aspect: d.Aspect, Key: d.Key, Detail: d.Text("before", "after")})
 		return nil
 	}
 	if r.record(nil); operation == trace.AfterReload || r.Violations != nil {

@@ -8,10 +8,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
 )
@@ -38,6 +40,8 @@ type scene struct {
 	accepted patches
 	bugs     bool
 	adjust   func(*Engine)
+	// unreducedNights, if not zero, is the number of campaigns with --bugs. Their episodes are generated, and they have no time to reduce.
+	unreducedNights int
 	// kind is set from the row.
 	kind refkind.Kind
 }
@@ -135,6 +139,8 @@ var scenes = map[string]scene{
 		before: []string{echo}, reference: patches{"ECHO": always(diverges + "+x")}, target: patches{"ECHO": always(diverges + "+x")},
 	},
 	"sighted":     {onceIn: 1000, adjust: func(e *Engine) { e.opts.Trace = e.opts.Trace.InRealTime() }},
+	"long":        {site: "SET", bugs: true, unreducedNights: 1},
+	"long-twice":  {site: "SET", bugs: true, unreducedNights: 2},
 	"new-command": {adjust: func(e *Engine) { e.gains.features = []string{"STRLEN"} }},
 }
 
@@ -194,6 +200,9 @@ func runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) 
 		s.campaign(t, dir, s.accepted, "", !s.bugs)
 	}
 	sum := s.campaign(t, dir, s.target, fault, false)
+	if s.unreducedNights > 1 && sum.ExitCode == outcome.ExitOK {
+		sum = s.campaign(t, dir, s.target, fault, false)
+	}
 	var report strings.Builder
 	sum.WriteText(&report)
 	return excusetest.Result{Counts: sum.Outcomes, ExitCode: sum.ExitCode, Report: report.String()}
@@ -209,7 +218,7 @@ func (s scene) campaign(t *testing.T, dir string, further patches, fault excuset
 		return (s.vain == 0 || episodes.Load() > s.vain) && (runs.Add(1)-1)%max(1, s.onceIn) == 0 && (s.needs == nil || s.needs(c))
 	})
 	target.patches["GET"] = func(c call) string {
-		if c.seed == e.opts.Trace.Seed && episodes.Add(1) <= s.vain {
+		if s.vain > 0 && c.seed == e.opts.Trace.Seed && episodes.Add(1) <= s.vain {
 			return "$-1"
 		}
 		return stock["GET"](c)
@@ -230,7 +239,11 @@ func (s scene) campaign(t *testing.T, dir string, further patches, fault excuset
 	if s.adjust != nil {
 		s.adjust(e)
 	}
-	sum := runCampaign(t, e, false, func(o *campaign.Options) { o.Execs = uint64(s.vain) + 1 })
+	sum := runCampaign(t, e, false, func(o *campaign.Options) {
+		if o.Execs = uint64(s.vain) + 1; s.unreducedNights > 0 {
+			e.opts.Trace, o.Execs, o.Triage.ReduceBudget = nil, 3, time.Nanosecond
+		}
+	})
 	if err := e.env.Bugs.Reported(); err != nil {
 		t.Fatal(err)
 	}

@@ -88,7 +88,7 @@ func (f finding) text(p subject.Proof) []byte {
 	}
 	mark := subject.FoundMark
 	if p.Reduced {
-		mark = subject.ReducedMark
+		head, mark = head+refusedComment(f.Result), subject.ReducedMark
 	}
 	head += mark + string(f.Signature()) + "\n"
 	return append([]byte(head), f.Trace.Text()...)

@@ -61,7 +61,9 @@ func (e *Engine) parse(ctx context.Context, file string, text []byte) (subject.I
 	if e.opts.Trace != nil {
 		t = e.onChosenClock(ctx, t)
 	}
-	return e.asInput(t), nil
+	in := e.newInput(t)
+	in.saved = savedRunOf(text)
+	return in, nil
 }
 
 // onChosenClock applies --clock to a saved trace.
@@ -80,10 +82,14 @@ type input struct {
 	engine   *Engine
 	trace    *trace.Trace
 	features func() map[string]bool
+	// saved is nil unless the trace is a reduced one from a file.
+	saved *savedRun
 }
 
-func (e *Engine) asInput(t *trace.Trace) subject.Separable {
-	return input{e, t, sync.OnceValue(func() map[string]bool { return e.traits.features(t) })}
+func (e *Engine) asInput(t *trace.Trace) subject.Separable { return e.newInput(t) }
+
+func (e *Engine) newInput(t *trace.Trace) input {
+	return input{engine: e, trace: t, features: sync.OnceValue(func() map[string]bool { return e.traits.features(t) })}
 }
 
 func (in input) Name() string      { return nameOf(in.trace) }
@@ -131,10 +137,10 @@ func (in input) Run(ctx context.Context, r subject.Request) (target, reference s
 	var both sync.WaitGroup
 	var referenceErr error
 	if r.Reference {
-		both.Go(func() { reference, referenceErr = e.rerun(ctx, e.reference, t, o) })
+		both.Go(func() { reference, referenceErr = e.rerun(ctx, e.reference, t, o, nil) })
 	}
 	if r.Target {
-		target, err = e.rerun(ctx, e.target, t, o)
+		target, err = e.rerun(ctx, e.target, t, o, in.saved)
 	}
 	both.Wait()
 	return target, reference, errors.Join(err, referenceErr)
@@ -160,11 +166,11 @@ func (e *Engine) admit(ctx context.Context, t *trace.Trace, r subject.Request) (
 	return func() { e.servers.Release(n) }, e.servers.Acquire(ctx, n)
 }
 
-func (e *Engine) rerun(ctx context.Context, build runner, t *trace.Trace, o drive.Options) (subject.Run, error) {
+func (e *Engine) rerun(ctx context.Context, build runner, t *trace.Trace, o drive.Options, saved *savedRun) (subject.Run, error) {
 	res, err := e.run(ctx, build, t, o)
 	run := subject.Run{Reached: res.CouldShow(&drive.Violation{Check: o.Only})}
 	// Servers that cannot take turns run a virtual trace in real time, where it may pass although they have its bug.
-	run.Complete = err == nil && e.hasChecked(res, o.Only) && res.Trace.Virtual == t.Virtual
+	run.Complete = err == nil && e.hasChecked(res, o.Only) && res.Trace.Virtual == t.Virtual && !e.isSidetracked(saved, t, res)
 	run.Altered = build == e.reference && (t.Reference != nil || res.Trace.Virtual != t.Virtual || e.opts.Reference.LeftOut(t) != nil)
 	whole := *res
 	whole.Trace = t // the run may have ended before the last step

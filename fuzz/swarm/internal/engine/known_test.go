@@ -351,3 +351,13 @@ func TestVirtualTraceIsNotFixedInRealTime(t *testing.T) {
 	wantNight(t, nightOf(t, dir, 2, e, traceOf("PING")), "0 new, 0 fixed, 1 open", 0)
 	wantNight(t, night(t, dir, 3, sound, traceOf("PING")), "0 new, 1 fixed, 0 open", 0)
 }
+
+func TestPageOfALongTraceNamesTheStepsOnTheKeyThatDiffers(t *testing.T) {
+	t.Parallel()
+	v := *differs
+	v.Key = "{b}d"
+	page := night(t, t.TempDir(), 1, failsOn(&v, "SORT"), padded("SORT {b}s STORE {b}d")).Bugs.Bugs[0]
+	if want := "step 201: master/c> SORT {b}s STORE {b}d"; page.Trigger != want {
+		t.Errorf("got %q, want %q", page.Trigger, want)
+	}
+}

@@ -44,6 +44,9 @@ func Page(res *drive.Result, v *drive.Violation, s *drive.Server) *bugpage.Page 
 		Setup: setupOf(&res.Trace.Setup), Arguments: bugpage.JoinArguments(bugpage.ArgumentsOf(s.Driver.Identity())), Steps: transcript(res),
 		Expected: expectations[v.Check], Actual: v.Cause + ": " + detail, Stack: more,
 	}
+	if strings.Count(p.Steps, "\n") > bugpage.MaxLines { // the page will leave steps out
+		p.Trigger = suspects(res, v)
+	}
 	if s.Lacks.Has(feature.RedisConf) {
 		return p.Clipped()
 	}
