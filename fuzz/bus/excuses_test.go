@@ -127,7 +127,7 @@ func runUnsafeCase(ctx context.Context, t *testing.T, cfg runner.Config) (r excu
 	var report strings.Builder
 	for _, c := range []*scenario.Case{
 		casetest.Parse(t, "answers_meet.case", answersMeet),
-		casetest.Parse(t, "healthy.case", casetest.PacketHeader+startsNode+"a PING\n----\n+PONG\n"),
+		casetest.Parse(t, "healthy.case", casetest.PacketHeader+"compare: none\n"+startsNode+"a PING\n----\n+PONG\n"),
 	} {
 		res := runner.Run(ctx, c, cfg)
 		r.Merge(res.Counts())

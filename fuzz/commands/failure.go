@@ -30,16 +30,18 @@ func (e sideError) Unwrap() error { return e.err }
 
 // setUp calls build. If a server has died or hangs since it answered its last commands, those become a candidate, and build is called again with
 // new servers. build is also retried if the target of two builds refuses the set-up, and a transient refusal becomes a candidate too.
-func (e *Engine) setUp(ctx context.Context, build func() error) error {
+func (e *Engine) setUp(ctx context.Context, build func() error) (result error) {
 	var refusals []error
+	defer func() {
+		if refusals != nil && (result == nil || ctx.Err() != nil) { // otherwise the error reports it
+			note := "set-up: " + refusals[0].Error()
+			e.queued = append(e.queued, triage.Candidate{Case: caseOf(e.bed.topo, nil, note, 0), Kind: triage.Divergence, Note: note, Small: true})
+		}
+	}()
 	for {
 		err := e.bed.ended()
 		if err == nil {
 			err = build()
-		}
-		if err == nil && refusals != nil {
-			note := "set-up: " + refusals[0].Error()
-			e.queued = append(e.queued, triage.Candidate{Case: caseOf(e.bed.topo, nil, note, 0), Kind: triage.Divergence, Note: note, Small: true})
 		}
 		if err == nil || ctx.Err() != nil {
 			return ctx.Err()

@@ -7,7 +7,7 @@ const (
 	ExitOK           = 0
 	ExitDifferent    = 1
 	ExitInconclusive = 2
-	ExitNothing      = 3 // nothing was compared
+	ExitNothing      = 3 // the run is incomplete, or nothing was compared
 )
 
 // ExitMeanings says what each exit code means, for the help and the manual.
@@ -37,8 +37,8 @@ type Ending struct {
 	FailedCheck bool
 	// UndecidedCheck is set if such a check has had no result. For example, the target lacks a command that the bug needs.
 	UndecidedCheck bool
-	// Incomplete is set if cases or episodes were left unfinished, a case file was invalid, or there was any other error, such as a
-	// report that could not be written.
+	// Incomplete is set if --max-time or a signal has left an entry of the register open, such as a case. It is also set for an invalid case
+	// file, and for any other error, such as a report that could not be written.
 	Incomplete bool
 
 	// Shortage is set if slotdiff has run out of files, memory or the like, which may have caused any difference.
@@ -89,7 +89,7 @@ func worst(codes []int) int {
 }
 
 // RunExitCode returns the code that the outcomes of all cases of a run ask for. Too many excuses make the run inconclusive, even though
-// each would pass; [Counts.Doubt] has the limits.
+// each would pass; [Counts.Doubt] in doubt.go has the limits, such as five [Rare] outcomes.
 func (c Counts) RunExitCode(p Policy) int {
 	code := c.ExitCode(p)
 	if code != ExitDifferent && c.Doubt(p) != "" {
