@@ -102,7 +102,7 @@ func (c *Collection) isWorse(found *Bug) bool {
 
 // listing returns the checklist's bug if a failure is on the checklist already, and otherwise nil.
 func (c *Collection) listing(found *Bug) *Bug {
-	if e := c.find(ChecklistID); e != nil && found.isCatalogedPacket() && !c.isWorse(found) {
+	if e := c.find(ChecklistID); e != nil && !c.isWorse(found) {
 		return asDuplicate(e.Bug)
 	}
 	return nil
@@ -124,15 +124,16 @@ func (c *Collection) belongsOnChecklist(found *Bug, matched *entry) bool {
 	return found.OfTable || slices.Contains(c.checklist.failsNow, found.Row) || !c.isWorse(found)
 }
 
-// checkOff enters a failure in the checklist. If its bug has a folder, which an earlier release may have made, that folder keeps
-// speaking for it.
+// checkOff enters a failure in the checklist. If its bug has a folder, which an earlier release may have made, that folder says
+// whether the bug is open or back.
 func (c *Collection) checkOff(found *Bug, matched *entry) *Bug {
 	e := c.find(ChecklistID)
 	if e == nil {
 		e = c.insert(ChecklistID, Bug{Status: Open, Fuzzer: found.Fuzzer})
 	}
 	if e.present = Yes; c.isWorse(found) {
-		if matched == nil && found.Status.Fails() && !c.wasFiledWithAnother(found) {
+		hasOwnFolder := matched != nil && c.checklist.lines[found.Row].harm == survives
+		if found.Status.Fails() && !hasOwnFolder && !c.wasFiledWithAnother(found) {
 			c.checklist.worse = append(c.checklist.worse, found.Row)
 		}
 		c.setLine(found.Row, found.harm())

@@ -104,6 +104,10 @@ func TestOlderFoldersOfPacketsKeepTheirNotesAndAreNotAnnouncedAgain(t *testing.T
 	if got := packetNight(t, dir, 2, build).Headline(); got != "1 new, 0 fixed, 1 open" {
 		t.Errorf("a later packet that fails alike: %s", got)
 	}
+	build[hostname] = segfault
+	if got := packetNight(t, dir, 3, build).Headline(); got != "1 new, 0 fixed, 1 open" {
+		t.Errorf("the packet with the folder gets worse: %s", got)
+	}
 }
 
 func TestChecklistsOfShardsAreMerged(t *testing.T) {

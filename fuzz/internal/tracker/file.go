@@ -89,10 +89,13 @@ func (c *Collection) Met(b *Bug) {
 func (c *Collection) Match(found *Bug) *Bug {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e := c.match(found); e != nil && e.reproduces() {
+	switch e := c.match(found); {
+	case c.belongsOnChecklist(found, e):
+		return c.listing(found)
+	case e != nil && e.reproduces():
 		return e.main().Bug
 	}
-	return c.listing(found)
+	return nil
 }
 
 // seen notes that the target has the failure of an entry. That changes no file of a bug which was open and failing.
