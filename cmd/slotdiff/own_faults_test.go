@@ -161,7 +161,7 @@ func TestFaultsInThisProcess(t *testing.T) {
 		t.Parallel()
 		f := faulty{t, program, "stray", t.TempDir()}
 		f.writeCases("+PANG")
-		const both = "slotdiff run first.case flood.case --oracle recorded --parallel 1 "
+		const both = "slotdiff run first.case flood.case --oracle recorded --parallel 1 --retries 0 "
 		f.exits(3, both+"--out parts/first", "panic: beside a case", ownbug.Notice, "--rest-of")
 		f.exits(0, "test -e parts/first/latest/report.html && ! ls -d parts/first/.partial-*")
 		f.fault = ""

@@ -94,8 +94,8 @@ type Row struct {
 	Never bool
 }
 
-// never stands in the place of the cells of a row that has [Row].Never set.
-const never = "never"
+// neverCells stands in the place of the cells of a row that has [Row].Never set.
+const neverCells = "never"
 
 //go:embed excuses.txt
 var table string
@@ -108,11 +108,11 @@ func Rows() (rows []Row) {
 		}
 		head, where, _ := strings.Cut(line, "|")
 		words := strings.Fields(head)
-		if len(words) != 5 || words[4] != never && (len(words[4]) != len(cellFaults) || strings.Trim(words[4], "=px-") != "") {
+		if len(words) != 5 || words[4] != neverCells && (len(words[4]) != len(cellFaults) || strings.Trim(words[4], "=px-") != "") {
 			panic(fmt.Sprintf("excuses.txt: bad line %q", line))
 		}
 		row := Row{Engine: Engine(words[0]), Scene: words[2], Where: strings.TrimSpace(where), References: parseReferences(words[3])}
-		if cells := words[4]; cells == never {
+		if cells := words[4]; cells == neverCells {
 			row.Never = true
 		} else {
 			row.Passes, row.Idle = parseCells(cells), cells[0] == '=' || cells[0] == '-' && !strings.Contains(cells, "p")
