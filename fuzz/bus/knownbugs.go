@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
@@ -54,7 +55,12 @@ func (e *Engine) tryKnownBugs(ctx context.Context, b *batch) (results []result, 
 // withoutFailingPackets adds a hold for each known bad packet that breaks the target, according to the campaign's collection of bugs. A
 // hold also matches a packet that has other flaws besides, which could only show the same bug under another stack.
 func (e *Engine) withoutFailingPackets() *quirks.List {
-	return e.quirks.WithBugs(e.env.Bugs.FailingPackets())
+	failing := e.env.Bugs.FailingPackets()
+	if len(failing) == 0 {
+		return e.quirks
+	}
+	held, _ := e.quirks.With([]string{"bug=" + strings.Join(failing, ",")}) // the names are those of the table
+	return cmp.Or(held, e.quirks)
 }
 
 func urgency(c *scenario.Case) int {

@@ -61,21 +61,6 @@ func (l *List) With(whens []string) (*List, error) {
 	return out, nil
 }
 
-// WithBugs returns a copy of the list with a hold for each of its quirks that has one of the names.
-func (l *List) WithBugs(names []string) *List {
-	if len(names) == 0 {
-		return l
-	}
-	out := *l
-	out.holds = slices.Clone(l.holds)
-	for _, q := range l.quirks {
-		if slices.Contains(names, q.Name) {
-			out.holds = append(out.holds, &Quirk{Name: bugTerm + q.Name, When: bugTerm + q.Name, terms: q.terms, bug: q.Name})
-		}
-	}
-	return &out
-}
-
 // Holds reports whether the list has holds.
 func (l *List) Holds() bool { return l != nil && len(l.holds) > 0 }
 

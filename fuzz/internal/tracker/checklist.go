@@ -58,9 +58,10 @@ func (b *Bug) harm() harm {
 // isCatalogedPacket reports whether a bug is one of the packets that are known to break Redis, and so most of its forks.
 func (b *Bug) isCatalogedPacket() bool { return b.Kind == Case && b.Row != "" }
 
-// failing returns the rows of the packets that break the server, in the order of their names.
+// failing returns the rows of the packets that break the server, in the order of their names. It leaves out those that only a later
+// release knows.
 func (l *checklist) failing() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.lines)), func(row string) bool { return l.lines[row].harm == survives })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.lines)), func(row string) bool { return l.lines[row].harm == survives || bugs.Named(row) == nil })
 }
 
 // FailingPackets returns the rows of the known bad packets that break the target, as far as a stored collection knows. c may be nil.
@@ -203,7 +204,7 @@ func (l *checklist) page() *bugpage.Page {
 
 // table lists the packets that break the server, the worst first.
 func (l *checklist) table() []byte {
-	rows := slices.DeleteFunc(l.failing(), func(row string) bool { return bugs.Named(row) == nil }) // a later release has written it
+	rows := l.failing()
 	slices.SortStableFunc(rows, func(a, b string) int { return int(l.lines[b].harm - l.lines[a].harm) })
 	text := []byte("\n| case | effect here | since | cause in Redis | upstream |\n|---|---|---|---|---|\n")
 	for _, name := range rows {
