@@ -65,7 +65,7 @@ func TestBadInputRunsNothing(t *testing.T) {
 	for _, row := range []struct{ name, from, text, want string }{
 		{"../outside", "record", "", "want AREA/WHAT"},
 		{"keys/Get", "record", "", "want AREA/WHAT"},
-		{name, "recrod", written, "want one of record, control"},
+		{name, "rekord", written, "want one of record, control"},
 		{name, "record", strings.Replace(written, "# The point.\n\n", "", 1), "state the case's point"},
 		{name, "record", strings.Replace(written, "class: edge\n", "", 1), "the header needs"},
 		{name, "record", strings.Replace(written, since, "", 1), "a new case needs \"since"},

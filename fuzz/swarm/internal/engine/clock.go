@@ -36,7 +36,7 @@ func (e *Engine) chooseClocks(ctx context.Context) (draw.Clocks, error) {
 		probe := drive.ProbeTrace()
 		e.probed.AddProbe(got, triage.ProbeInput{Engine: e, Fuzzer: e.Name(), File: TraceFile, Text: probe.Text(), Steps: len(probe.Steps)})
 		e.LeftOut, e.WhyReal = append(e.LeftOut, clock.LeftOut+why.Error()), why
-		return draw.OnlyReal, nil
+		return draw.OnlyReal, nil //nolint:nilerr // the campaign goes on in real time, and says why
 	}
 	e.opts.Target.TakeTurns(got.Library)
 	if e.opts.Reference != nil && got.Reference == nil {
