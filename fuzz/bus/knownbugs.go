@@ -17,7 +17,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/guard"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -67,6 +66,9 @@ func urgency(c *scenario.Case) int {
 	return slices.Index([]string{"hang", "crash", "corrupt"}, c.Header.RedisBug.Effect)
 }
 
+// attemptsIfListed is how often a server must survive a packet that is on its checklist, because a pass takes it off.
+const attemptsIfListed = 5
+
 // attempts returns how often a server must survive the case of a known bug. Whether a wild read crashes depends on the memory layout of the
 // process. A read beyond the packet also depends on what the buffer held before, and Redis survives that in about one run of fifteen.
 func attempts(c *scenario.Case) int {
@@ -101,8 +103,8 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case) (r result) {
 		}
 	}
 	times := attempts(c)
-	if slices.Contains(e.env.Bugs.FailingPackets(), c.Header.RedisBug.Name) { // a pass takes it off the checklist
-		times = max(times, judge.OftenEnough)
+	if slices.Contains(e.env.Bugs.FailingPackets(), c.Header.RedisBug.Name) {
+		times = max(times, attemptsIfListed)
 	}
 	res := runUntilFailure(ctx, c, e.aloneConfig(), times)
 	causes := cause.Of(c, res)

@@ -60,8 +60,7 @@ func (r *run) reportBreaches() {
 			if passed.Verdict != verdict.Pass || passed.Outcome != "" || passed.Line == 0 || !step.Faulty() {
 				continue
 			}
-			step.Verdict = verdict.Fail
-			listed, before := r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, &step), len(r.res.Causes)
+			listed, before := r.isListedBreach(step), len(r.res.Causes)
 			if listed || r.cfg.reporters.claim(kind, r.res.Case) {
 				r.judge.Check(&step)
 				r.res.Steps[i], r.breachLines = step, append(r.breachLines, step.Line)
@@ -70,6 +69,12 @@ func (r *run) reportBreaches() {
 			break
 		}
 	}
+}
+
+// isListedBreach reports whether the baseline would accept a step if it failed for its breaches.
+func (r *run) isListedBreach(step verdict.Step) bool {
+	step.Verdict = verdict.Fail
+	return r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, &step)
 }
 
 // markAlwaysBroken marks the causes of a breach. Unless an entry matches them as they are, they lose the command that came before, so that

@@ -26,6 +26,7 @@ const setsVerdict = "sets a verdict"
 // decidesNothing has the functions that write a verdict into a copy or a made-up step, which never becomes the result of a case.
 var decidesNothing = map[string]string{
 	"harness/runner.keepAcceptedLoss": "it makes up a failed step to look it up in the baseline",
+	"harness/runner.isListedBreach":   "it makes up a failed step to look it up in the baseline",
 	"fuzz/commands.judge":             "it makes up a failed step to look it up in the baseline",
 	"fuzz/campaign.found":             "it labels a finding's line in the log",
 	"harness/evidence.add":            "it labels a case's line in the log",
