@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -203,8 +204,8 @@ func (r *opened) completeCases(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if gained != nil {
-		gained = r.ofShard(r.Options, gained)
+	if r.Shard != "" { // they are no part of the selection's id, because the rest of a stopped run does not gain them again
+		gained = catalog.Shard(gained, r.shard().Index, r.shard().Count)
 	}
 	sheets, err := r.filter.Live(ctx, r.suite, r.shard())
 	r.Cases = slices.Repeat(slices.Concat(r.Cases, gained, sheets), max(1, r.Times))
