@@ -48,6 +48,7 @@ func main() {
 	if worker := ownbug.Supervise(signals...); worker != nil && worker.Crashed {
 		end(afterCrash(worker))
 	} else if worker != nil {
+		afterExit(worker)
 		os.Exit(worker.Code)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)

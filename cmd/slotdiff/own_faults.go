@@ -29,13 +29,23 @@ func ownBug() error {
 
 // afterCrash finishes the run of a worker that the runtime has ended, and returns the error for that.
 func afterCrash(worker *ownbug.Ending) error {
-	switch dir, err := salvage.Publish(worker.Kept); {
+	switch dir, err := salvage.Publish(worker.Kept, "a bug in slotdiff"); {
 	case err != nil:
 		return fmt.Errorf("%s, but their summary could not be written: %w", ownbug.Notice, err)
 	case dir != "":
 		return fmt.Errorf("%s in %s; --rest-of runs the others", ownbug.Notice, dir)
 	}
 	return errors.New(ownbug.Notice)
+}
+
+// afterExit finishes the run of a worker that was interrupted, and has had no time to do that itself.
+func afterExit(worker *ownbug.Ending) {
+	if worker.Code != exit.Code(errTooLate) {
+		return
+	}
+	if dir, _ := salvage.Publish(worker.Kept, ""); dir != "" { // the worker has said that the results are incomplete
+		printError(os.Stderr, fmt.Errorf("the results so far are in %s; --rest-of runs the others", dir))
+	}
 }
 
 // reportFaults prints the faults of shared code that no run directory has, because the command writes none or has not got that far, and saves

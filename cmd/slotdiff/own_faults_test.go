@@ -29,6 +29,7 @@ var injected = []struct{ file, function, code string }{
 	{"fuzz/bus/solo.go", "func (ln *solo) begin(", `if fault == "stray" { go panic("in a goroutine"); select {} }`},
 	{"harness/runner/internal/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "own" && op.Times > 1 { panic("in a case") }`},
 	{"harness/runner/internal/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "stray" && op.Times > 1 { go panic("beside a case"); select {} }`},
+	{"harness/runner/internal/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "stuck" && op.Times > 1 { interruptSelf(); select {} }`},
 }
 
 // buildWithFaults builds slotdiff, and with it the bundled node, with the injected faults.
@@ -50,7 +51,8 @@ func buildWithFaults(t *testing.T) string {
 		}
 		sources[file] = before + f.function + strings.Replace(rest, "{\n", "{\n"+f.code+"\n", 1)
 		pkg := filepath.Dir(file)
-		sources[filepath.Join(pkg, "injected.go")] = "package " + filepath.Base(pkg) + "\nimport \"os\"\nvar fault = os.Getenv(\"FAULT\")\n"
+		sources[filepath.Join(pkg, "injected.go")] = "package " + filepath.Base(pkg) + "\nimport \"os\"\nvar fault = os.Getenv(\"FAULT\")\n" +
+			"func interruptSelf() { p, _ := os.FindProcess(os.Getpid()); p.Signal(os.Interrupt) }\n"
 	}
 	replace := map[string]string{}
 	for file, text := range sources {
@@ -157,16 +159,18 @@ func TestFaultsInThisProcess(t *testing.T) {
 		f.fault = ""
 		f.exits(0, "test -e out/latest/log.jsonl")
 	})
-	t.Run("a run keeps its results after a panic that nothing recovers", func(t *testing.T) {
-		t.Parallel()
-		f := faulty{t, program, "stray", t.TempDir()}
-		f.writeCases("+PANG")
-		const both = "slotdiff run first.case flood.case --oracle recorded --parallel 1 --retries 0 "
-		f.exits(3, both+"--out parts/first", "panic: beside a case", ownbug.Notice, "--rest-of")
-		f.exits(0, "test -e parts/first/latest/report.html && ! ls -d parts/first/.partial-*")
-		f.fault = ""
-		f.exits(0, both+"--rest-of parts/first/latest --out parts/rest", "1 pass in")
-		f.exits(1, "slotdiff merge parts --out out", "1 pass, 1 fail")
-		f.exits(1, f.failure("first").ReplayCmd, "+PANG")
-	})
+	for fault, message := range map[string]string{"stray": "panic: beside a case", "stuck": "did not finish in time"} {
+		t.Run("a run keeps its results if it is "+fault, func(t *testing.T) {
+			t.Parallel()
+			f := faulty{t, program, fault, t.TempDir()}
+			f.writeCases("+PANG")
+			const both = "slotdiff run first.case flood.case --oracle recorded --parallel 1 --retries 0 "
+			f.exits(3, both+"--out parts/first", message, "--rest-of")
+			f.exits(0, "test -e parts/first/latest/report.html && ! ls -d parts/first/.partial-*")
+			f.fault = ""
+			f.exits(0, both+"--rest-of parts/first/latest --out parts/rest", "1 pass in")
+			f.exits(1, "slotdiff merge parts --out out", "1 pass, 1 fail")
+			f.exits(1, f.failure("first").ReplayCmd, "+PANG")
+		})
+	}
 }

@@ -1,4 +1,5 @@
-// Package salvage finishes the run directory of a worker that the Go runtime has ended, as it does for a panic that no goroutine recovers.
+// Package salvage finishes the run directory of a worker that the Go runtime has ended, as it does for a panic that no goroutine recovers,
+// or that has had no time to shut down after a signal.
 // The worker hands its plan and each result to the supervisor as it goes, with [ownbug.Keep]. The supervisor publishes them as a stopped
 // run, which --rest-of can continue.
 //
@@ -50,7 +51,8 @@ type record struct {
 func Announce(p Plan) { ownbug.Keep(record{Plan: &p}) }
 
 // Publish finishes the directory of the last run in the records of a worker, and returns its name. That is empty if no run was under way.
-func Publish(records [][]byte) (dir string, _ error) {
+// stoppedBy is [evidence.Summary].Stopped.
+func Publish(records [][]byte, stoppedBy string) (dir string, _ error) {
 	sum, plan, err := replay(records)
 	if err != nil || sum == nil || plan == nil {
 		return "", err
@@ -69,7 +71,7 @@ func Publish(records [][]byte) (dir string, _ error) {
 	opts := evidence.Options{Dir: filepath.Dir(plan.Dir), Args: plan.Args, Render: report.HTML, Markdown: report.Markdown}
 	dir, _, err = evidence.MergeWith([]string{plan.Dir}, opts, func(merged *evidence.Summary) {
 		merged.Shard, merged.Selection, merged.Episodes, merged.BusEpisodes = plan.Shard, plan.Selection, plan.Episodes, plan.BusEpisodes
-		merged.Stopped, merged.ExitCode = "a bug in slotdiff", outcome.ExitCode(outcome.Ending{Incomplete: true})
+		merged.Stopped, merged.ExitCode = stoppedBy, outcome.ExitCode(outcome.Ending{Incomplete: true})
 	})
 	if err != nil {
 		return "", err
