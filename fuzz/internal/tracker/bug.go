@@ -120,7 +120,8 @@ func (r *Reproducer) IsSmall() bool { return r.Reduced || r.Steps <= subject.Few
 // AwaitsReduction reports whether a bug that this campaign has found is left for the next one to reduce and announce. A crash, a hang and
 // a sanitizer's report never wait.
 func (b *Bug) AwaitsReduction() bool {
-	return b.MayWait && b.Status == New && !b.IsSmall() && !b.Signature.OfProcess() && !b.Signature.Halts()
+	isUrgent := b.Signature.OfProcess() || b.Signature.Halts()
+	return b.MayWait && b.Status == New && !b.IsSmall() && !isUrgent
 }
 
 // keptApart is what people write after "duplicate of:" so that no campaign joins a bug with another.

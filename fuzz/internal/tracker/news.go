@@ -70,7 +70,8 @@ func (c *Collection) isUndecided(e *entry) bool {
 	has := func(a Answer) bool {
 		return slices.ContainsFunc(c.family(e), func(other *entry) bool { return other.present == a })
 	}
-	return e.duplicateOf == nil && c.isFollowed(e) && !has(Yes) && (has(Unknown) || e.Status != Fixed)
+	lacksProof := has(Unknown) || e.Status != Fixed // a bug whose own reproducers pass may still wait for its row's
+	return e.duplicateOf == nil && c.isFollowed(e) && !has(Yes) && lacksProof
 }
 
 func (n *News) sort() {

@@ -193,7 +193,8 @@ func (c *Collection) shrunk(e *entry, small *Bug) {
 func (c *Collection) joinDuplicates() {
 	unfixed := c.where(func(e *entry) bool {
 		identified := e.Signature.HasStack() || e.IsSmall()
-		return e.duplicateOf == nil && (e.Status == Open || e.Status == New) && e.present == Yes && identified && !e.isCatalogedPacket()
+		stillFails := (e.Status == Open || e.Status == New) && e.present == Yes
+		return e.duplicateOf == nil && stillFails && identified && !e.isCatalogedPacket()
 	})
 	slices.SortStableFunc(unfixed, func(a, b *entry) int { return b.Status.order() - a.Status.order() }) // the announced ones first
 	for i, e := range unfixed {
