@@ -170,7 +170,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	}
 	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
 	onlyStarved := target.Starved && len(target.Violations) == 0 && err == nil
-	if onlyStarved && e.referenceKind.IsLive() && e.targetOverloadsMachine(ctx, s) {
+	if onlyStarved && triage.Overloads(e.referenceKind, e.solo(ctx, s, e.oracle), e.solo(ctx, s, e.target)) {
 		target.Starved, target.Violations = false, []*record.Violation{target.Awaited}
 	}
 	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference), Held: held}
@@ -217,7 +217,8 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 // needsReference reports whether an episode runs on the reference too. Otherwise that runs only in triage, if a check fails. In virtual time the
 // older of two builds always runs, so that it gets as many chances to show a rare bug.
 func (e *Engine) needsReference(s *sim.Schedule) bool {
-	return e.referenceKind.IsLive() && (e.opts.Schedule != nil || plan.NeedsReference(s) || e.referenceKind == refkind.OtherBuild && e.means.Virtual)
+	twoBuildsTakeTurns := e.referenceKind == refkind.OtherBuild && e.means.Virtual
+	return e.referenceKind.IsLive() && (e.opts.Schedule != nil || plan.NeedsReference(s) || twoBuildsTakeTurns)
 }
 
 func (e *Engine) whyWaived() string {
@@ -227,14 +228,12 @@ func (e *Engine) whyWaived() string {
 	return "the reference does it too"
 }
 
-// targetOverloadsMachine reports whether the target overloads the machine under a schedule: the reference alone gets to the end, and the target
-// alone is starved again.
-func (e *Engine) targetOverloadsMachine(ctx context.Context, s *sim.Schedule) bool {
-	if reference, _, err := e.runOn(ctx, s, live.Options{}, e.oracle); err != nil || !reference.Complete || reference.Starved {
-		return false
+// solo returns a function that runs a schedule on one side alone, for the judge.
+func (e *Engine) solo(ctx context.Context, s *sim.Schedule, side live.Side) func() triage.Solo {
+	return func() triage.Solo {
+		run, _, err := e.runOn(ctx, s, live.Options{}, side)
+		return triage.Solo{Complete: run.Complete && err == nil, Starved: run.Starved}
 	}
-	target, _, _ := e.runOn(ctx, s, live.Options{}, e.target) // a run that ends with an error was not given up
-	return target.Starved
 }
 
 // measures counts the failovers in the rounds that were checked, and compares the sides if both got to the end.

@@ -39,11 +39,12 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
-// The replica n3 is elected in the last round, and has the fault of a cell. In the longer schedule, n4 is elected before that, once its master
-// has been stopped for a while.
+// The replica n3 is elected in the last round, and has the fault of a cell. In the longer schedules, n4 is elected before that, once its master
+// has been stopped for a while or killed.
 const (
 	oneElection  = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=500\n" + lastRound
 	twoElections = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=500\n+0 pause host=n1 ms=3000\n+3000 converge within=15000\n" + lastRound
+	twoDeaths    = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=500\n+0 behead slot=6000\n+0 converge within=15000\n" + lastRound
 	lastRound    = "+0 behead slot=0\n+0 converge within=15000\n"
 	noElection   = "cluster engine=virtual seed=1 nodes=3 masters=3 timeout=500\n"
 )
@@ -59,6 +60,8 @@ type scene struct {
 	schedule string
 	// reference and target are the other faults of each build.
 	reference, target faults
+	// first is the faults that only the target's first run has. The engine then takes the schedule for one in real time, which has races.
+	first faults
 	// once limits the fault of the cell to the target's first run that has an election.
 	once bool
 	// drawn makes it a drawn schedule that invariants decide, and not a saved one.
@@ -100,6 +103,8 @@ var scenes = map[string]scene{
 	"after-old-check": {schedule: twoElections, reference: faults{"n4": "error"}, target: faults{"n4": "error"}},
 	"after-old-crash": {schedule: twoElections, reference: faults{"n4": "old-crash"}, target: faults{"n4": "old-crash"}},
 	"after-fixed":     {schedule: twoElections, reference: faults{"n4": "old-crash"}},
+	"after-listed":    {schedule: twoElections, reference: faults{"n4": "isPausedActions"}},
+	"after-rare":      {schedule: twoDeaths, first: faults{"n4": staysReplica}},
 	"after-accepted":  {schedule: twoElections, target: faults{"n4": "error"}, accepts: true},
 	"after-open-bug":  {schedule: twoElections, target: faults{"n4": "old-crash"}, accepts: true, nights: 1},
 	"one-night":       {once: true, nights: 2},
@@ -265,6 +270,9 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 	if s.drawn {
 		e.opts.Schedule, e.means.Virtual = nil, kind != refkind.OtherBuild // two builds both run all that is drawn for virtual time
 	}
+	if s.first != nil {
+		e.opts.Schedule = plan.InRealTime(schedule)
+	}
 	var runs atomic.Int32
 	e.run = func(ctx context.Context, next *sim.Schedule, side live.Side, opts live.Options) (run *record.Run, err error) {
 		if s.drawn { // a drawn schedule takes long, and need not have an election
@@ -274,6 +282,10 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 		switch {
 		case side.Reference:
 			run, err = r.run(ctx, next, side, opts, s.reference)
+		case s.first != nil && runs.Add(1) == 1:
+			all := faults{"n3": string(fault)}
+			maps.Copy(all, s.first)
+			run, err = r.run(ctx, next, side, opts, all)
 		case s.once && fault != "" && len(next.Events) > 0 && runs.Add(1) == 1:
 			run, err = r.runWithOneFault(ctx, next, side, opts, faultIn(fault, 1))
 		case s.once || fault == "" || isCalm:

@@ -3,7 +3,7 @@
 //   slow   it ignores the votes of its first election
 //   slower it ignores those of two
 //   error  it refuses all writes
-//   crash  it fails an assertion, and with old-crash another one
+//   crash  it fails an assertion, and with old-crash another one; isPausedActions is the assertion of a bug in the table
 //   hang   it loops
 //   stall  it waits for ever, in a call that virtual time does not take over
 #include <dlfcn.h>
@@ -27,7 +27,7 @@ static bool is(const char *name) {
 static void strike(void) {
     if (is("error"))
         CALL(int (*)(void *, const char *, ssize_t), "ACLSetUser")(*CALL(void **, "DefaultUser"), "-@write", -1);
-    if (is("crash") || is("old-crash"))
+    if (is("crash") || is("old-crash") || is("isPausedActions"))
         CALL(void (*)(const char *, const char *, int), "_serverAssert")(getenv("FAULT"), "cluster.c", 1);
     for (volatile bool loops = is("hang"); loops;) {
     }

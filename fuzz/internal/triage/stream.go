@@ -43,6 +43,14 @@ func HangOfBoth(inGate bool) *Answer {
 // Unchecked counts the checks that an engine has left out, because it has seen the reference violate their policy.
 func Unchecked(n int) outcome.Tally { return judge.Unchecked(n) }
 
+// Solo is how a run of one side alone has ended.
+type Solo = judge.Solo
+
+// Overloads asks the judge whether the target is to blame for a run that was given up for lack of processor time.
+func Overloads(kind refkind.Kind, runReference, runTarget func() Solo) bool {
+	return judge.Overloads(kind, runReference, runTarget)
+}
+
 // Stream is a stream of packets or commands that has shown something.
 type Stream struct {
 	Input subject.Repeatable

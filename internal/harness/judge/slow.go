@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
 // A busy machine can hold up one process for a moment, and it slows both sides alike.
@@ -45,4 +46,17 @@ func slowerThanReference(st *verdict.Step) bool {
 // sendsCommand reports whether a step is known to send a command.
 func (c *Case) sendsCommand(st *verdict.Step) bool {
 	return c.Sends != nil && c.Sends(st.Line)
+}
+
+// Solo is how a run of one side alone has ended. It is zero if the run has failed in another way.
+type Solo struct {
+	Complete bool
+	// Starved is set if the run was given up for lack of processor time.
+	Starved bool
+}
+
+// Overloads reports whether the target is to blame for a run that was given up for lack of processor time. A target could otherwise escape
+// every check by taking all of that time. It is blamed if the reference alone gets to the end, and the target alone is starved again.
+func Overloads(kind refkind.Kind, runReference, runTarget func() Solo) bool {
+	return kind.IsLive() && runReference() == Solo{Complete: true} && runTarget().Starved
 }
