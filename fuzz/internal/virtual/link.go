@@ -63,7 +63,7 @@ type links struct {
 
 // listenAt returns a listener for what servers send to a port. accept gets each connection with the name of its other end.
 func (w *World) listenAt(port int, accept func(fd int, peer string)) *Conn {
-	listener, err := listenStream(w.socketName("via/" + strconv.Itoa(port)))
+	listener, err := w.listenOnceFree(w.socketName("via/" + strconv.Itoa(port)))
 	if err != nil {
 		w.fail(err)
 		return &Conn{closed: true}
@@ -82,6 +82,19 @@ func (w *World) listenAt(port int, accept func(fd int, peer string)) *Conn {
 		}
 	}
 	return c
+}
+
+// listenOnceFree waits for the name of a listener that the world has closed. A process that another goroutine is starting holds a copy of
+// that socket, and with it the name, until it has loaded its program.
+func (w *World) listenOnceFree(name *unix.SockaddrUnix) (listener int, err error) {
+	const pollEvery = time.Millisecond
+	for waited := time.Duration(0); ; waited += pollEvery {
+		listener, err = listenStream(name)
+		if !errors.Is(err, unix.EADDRINUSE) || waited >= w.config.TurnLimit {
+			return listener, err
+		}
+		time.Sleep(pollEvery)
+	}
 }
 
 // listen lets other servers dial the node. Without these listeners, they are refused at once.
