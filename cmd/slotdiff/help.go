@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"strings"
@@ -145,6 +146,17 @@ func setHelp(root *cobra.Command) {
 	})
 	root.SetUsageTemplate(usageTemplate)
 	root.SetHelpTemplate(helpTemplate)
+	printHelp := root.HelpFunc()
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) { // cobra would report a closed pipe as an error
+		var text strings.Builder
+		stdout := cmd.OutOrStdout()
+		cmd.SetOut(&text)
+		printHelp(cmd, args)
+		cmd.SetOut(stdout)
+		if _, err := io.WriteString(stdout, text.String()); err != nil {
+			printError(cmd.ErrOrStderr(), err)
+		}
+	})
 	root.AddCommand(&cobra.Command{
 		Use: "man", Short: "Print the manual page", Hidden: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -8,9 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"syscall"
 	"time"
 
@@ -109,7 +111,23 @@ func printError(w io.Writer, err error) {
 	if exit.WithoutCode(err) == nil {
 		return // the command has reported what failed
 	}
+	if isClosedPipe(err) {
+		return // the reader has all that it wants, as in `slotdiff list | head`
+	}
 	fmt.Fprintln(w, "slotdiff:", safetext.Lines(safetext.Cut(err.Error(), maxError)))
+}
+
+// isClosedPipe reports whether an error says only that nobody reads the standard output any longer.
+func isClosedPipe(err error) bool {
+	switch err := err.(type) { //nolint:errorlint // this walks the tree, because any other error in it must still be printed
+	case *fs.PathError:
+		return err.Path == os.Stdout.Name() && errors.Is(err, syscall.EPIPE)
+	case interface{ Unwrap() error }:
+		return isClosedPipe(err.Unwrap())
+	case interface{ Unwrap() []error }:
+		return !slices.ContainsFunc(err.Unwrap(), func(part error) bool { return !isClosedPipe(part) })
+	}
+	return false
 }
 
 // flagError suggests a correction for a mistyped flag.

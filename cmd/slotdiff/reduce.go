@@ -81,7 +81,7 @@ needs no reference.`,
 }
 
 func reduceCase(ctx context.Context, o running.Options, c *scenario.Case, budget time.Duration, output string) (err error) {
-	sides, err := o.Servers.OpenForFuzzing(ctx, o.Rules, !c.Header.TargetOnly, o.Output.Stderr)
+	sides, err := o.Servers.OpenForFuzzing(ctx, o.Rules, !c.Header.TargetOnly, o.Output.Status())
 	if err != nil {
 		return fmt.Errorf("reduce: %w", err)
 	}

@@ -63,7 +63,7 @@ func (e *engine) ensureImage(ctx context.Context, opt Options) (image, error) {
 	if opt.Image != "" {
 		return image{}, fmt.Errorf("image %s: not found locally, and the pull failed: %w", name, pullErr)
 	}
-	opt.Progress(fmt.Sprintf("cannot pull %s (%v); building an image from Debian's packages", name, pullErr))
+	opt.Progress(fmt.Sprintf("cannot pull %s, so an image is built from Debian's packages\n  %v", name, pullErr))
 	srv, err := provision.Debian(ctx, provision.Baseline, opt.Progress)
 	if err != nil {
 		return image{}, fmt.Errorf("image %s: not found locally, the pull failed (%w), and the build failed: %w", name, pullErr, err)

@@ -81,7 +81,7 @@ func (o Options) openServers(ctx context.Context, needsReference bool) (s openSi
 		return s, err
 	}
 	s.change = o.Servers.ChangeSince(ctx, base, o.Output.Warn)
-	if s.suite, err = o.Servers.OpenForFuzzing(ctx, o.Rules, needsReference, o.Output.Stderr); err != nil {
+	if s.suite, err = o.Servers.OpenForFuzzing(ctx, o.Rules, needsReference, o.Output.Status()); err != nil {
 		return s, err
 	}
 	if o.BugsDir != "" {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -80,6 +81,18 @@ func Lines(w io.Writer) func(string) {
 		mu.Lock()
 		defer mu.Unlock()
 		fmt.Fprintln(w, safetext.Lines(line))
+	}
+}
+
+// Status is like [Lines], for the messages of a driver that opens a server. The first line of such a message says what happens. Any others
+// have details, such as the error of a container engine, and are printed only with -v.
+func (o Options) Status() func(string) {
+	say := Lines(o.Stderr)
+	return func(message string) {
+		if summary, _, hasDetails := strings.Cut(message, "\n"); hasDetails && !o.Verbose {
+			message = summary + " (-v says why)"
+		}
+		say(message)
 	}
 }
 

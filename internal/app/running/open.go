@@ -139,7 +139,7 @@ func (r *opened) openServers(ctx context.Context) (*linecov.Base, error) {
 	if r.episodes.Swarm.Searches() {
 		r.change = r.Servers.ChangeSince(ctx, cmp.Or(base, r.search.Base()), r.Output.Warn)
 	}
-	sides := r.Servers.Sides(r.Output.Stderr)
+	sides := r.Servers.Sides(r.Output.Status())
 	if r.Command == commandRun {
 		sides.Oracle = r.Servers.Oracle // run refuses --oracle none
 	}

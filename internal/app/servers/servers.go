@@ -74,8 +74,8 @@ func (f Flags) RefuseForSimulator(file string) error {
 
 // Sides returns the options that open the servers. Without a reference, the recording stands in, because the case of a finding has its
 // expected answers.
-func (f Flags) Sides(progress io.Writer) sides.Options {
-	o := sides.Options{Oracle: f.Oracle, Target: f.Target, Control: f.Control, Pace: f.Pace, Progress: reporting.Lines(progress)}
+func (f Flags) Sides(progress func(string)) sides.Options {
+	o := sides.Options{Oracle: f.Oracle, Target: f.Target, Control: f.Control, Pace: f.Pace, Progress: progress}
 	if o.Oracle == None {
 		o.Oracle = gate.Recorded
 	}
@@ -84,7 +84,7 @@ func (f Flags) Sides(progress io.Writer) sides.Options {
 
 // OpenLive starts the two sides without a probe, for a command that only measures them. The caller must close them.
 func (f Flags) OpenLive(ctx context.Context, progress io.Writer) (*sides.Sides, error) {
-	opened, err := sides.Open(ctx, f.Sides(progress))
+	opened, err := sides.Open(ctx, f.Sides(reporting.Lines(progress)))
 	if err == nil && opened.Oracle == nil {
 		return nil, closeWithoutReference(opened)
 	}
@@ -92,7 +92,7 @@ func (f Flags) OpenLive(ctx context.Context, progress io.Writer) (*sides.Sides, 
 }
 
 // OpenForFuzzing opens and probes the sides of a campaign or a reduction. The caller must close them.
-func (f Flags) OpenForFuzzing(ctx context.Context, rules gate.Options, needsReference bool, progress io.Writer) (*gate.Suite, error) {
+func (f Flags) OpenForFuzzing(ctx context.Context, rules gate.Options, needsReference bool, progress func(string)) (*gate.Suite, error) {
 	rules.Fuzzing = true
 	g, err := gate.New(rules)
 	if err != nil {
