@@ -208,6 +208,9 @@ func (r *opened) completeCases(ctx context.Context) (err error) {
 		gained = catalog.Shard(gained, r.shard().Index, r.shard().Count)
 	}
 	sheets, err := r.filter.Live(ctx, r.suite, r.shard())
+	if ctx.Err() != nil { // the servers' answers were cut short, so --rest-of would never learn of some cases
+		return errors.New("interrupted before all cases were known; nothing has run, so repeat the command")
+	}
 	r.Cases = slices.Repeat(slices.Concat(r.Cases, gained, sheets), max(1, r.Times))
 	return err
 }

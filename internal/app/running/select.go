@@ -145,6 +145,8 @@ func (s *Selection) keepRestOf(dir string) error {
 		return nil
 	case onlyEpisodes:
 		return fmt.Errorf("--rest-of %s: that run has left only episodes of the fuzzers; repeat its arguments", dir)
+	case len(left) == 0 && sum.Error != "":
+		return fmt.Errorf("--rest-of %s: that run ended before it knew its cases; repeat the command without --rest-of", dir)
 	case len(left) == 0:
 		return fmt.Errorf("--rest-of %s: that run got to all its cases", dir)
 	}
