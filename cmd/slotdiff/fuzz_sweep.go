@@ -39,7 +39,8 @@ values is tried.`,
 					return engine, err
 				}
 				reference := referenceOf(env)
-				engine.DrawFrom(vocabulary.ForSweep(ctx, [2]oracle.Driver{env.Oracle, env.Target}, reference.Lacks), reference)
+				builds := [2]oracle.Driver{env.Oracle, env.Target}
+				engine.DrawFrom(vocabulary.ForSweep(ctx, builds, reference.Lacks, env.Baseline.Predates()), reference)
 				return engine, nil
 			},
 		},

@@ -38,6 +38,7 @@ type arg struct {
 	optional bool
 	multiple bool
 	repeat   bool // the token precedes each repetition
+	isCount  bool // it says how often the next argument is repeated
 	kids     []arg
 }
 
@@ -82,6 +83,7 @@ func NewCatalog(table []commands.Info, documented []commands.Doc) *Catalog {
 		cmd.family = familyOf(info.Name, d.Group)
 		cmd.args = compile(d.Arguments, d.Group)
 		cmd.markKeyCounts()
+		markCounts(cmd.args)
 		cmd.Keyed = len(info.KeySpecs) > 0
 		cmd.Write = slices.Contains(info.Flags, "write")
 		cmd.Blocks = slices.Contains(info.Flags, "blocking")

@@ -16,6 +16,8 @@ type style struct {
 	mayDial bool
 	// long repeats arguments many times, and marksText marks those that can be any text.
 	long, marksText bool
+	// marksCounts gives each count its name after [countMark] in the place of a value.
+	marksCounts bool
 	// onlyComplete leaves out pairs, truncations and awkward bytes.
 	onlyComplete bool
 	// repetition is the repetition index of the enclosing block.
@@ -73,6 +75,8 @@ func (s *style) values(c *Command, a *arg, n int) []string {
 	}
 	n += s.repetition
 	switch name := strings.TrimPrefix(a.name, "not-"); {
+	case a.isCount && s.marksCounts:
+		return []string{countMark + name}
 	case a.use == useSlot && strings.HasPrefix(name, "end"):
 		return []string{sameSlot}
 	case a.use == useSlot && s.long:

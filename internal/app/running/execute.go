@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -100,6 +101,9 @@ func (r *opened) caseSettings(out report.Printer, finished func(*verdict.Result)
 		Seed: r.Seed, Parallel: r.Parallel, Lag: r.Lag, FailFast: r.FailFast, MaxTime: r.MaxTime, SkipSlow: r.unnamed, Skip: r.held,
 		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out, isQuiet), Finished: finished,
 		Counting: func(cases int) { counters.Store(int64(cases)) },
+	}
+	if r.suite.ReferenceKind() == refkind.OtherBuild && !r.suite.Baseline.Predates().Has(checks.WrongInputs) {
+		settings.Extend = vocabulary.ExtendForTwoBuilds
 	}
 	return settings, report.Doing(out, func() string { return countersStatus(counters.Load()) })
 }

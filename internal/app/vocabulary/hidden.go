@@ -15,12 +15,21 @@ import (
 // askBoth returns the tables of two builds. Each is asked for the names in both programs, so it is enough if one of them can be read.
 // ok is false if slotdiff does not start one of them, or if neither lists its commands.
 func askBoth(ctx context.Context, builds [2]oracle.Driver) (both [2]tables, ok bool) {
-	if !builds[0].Capabilities().Has(oracle.CapFresh) || !builds[1].Capabilities().Has(oracle.CapFresh) {
+	if !startsBoth(builds) {
 		return both, false
 	}
 	guesses := hiddenNames(builds[:]...)
 	both = [2]tables{ask(ctx, builds[0], withHabits, guesses...), ask(ctx, builds[1], withHabits, guesses...)}
-	return both, len(both[0].catalog.Names())+len(both[1].catalog.Names()) > 0
+	for i, d := range builds {
+		if both[i].catalog.Info("restore") != nil {
+			both[i].payloads = payloadsOf(ctx, d)
+		}
+	}
+	return both, len(namesOf(both)) > 0
+}
+
+func startsBoth(builds [2]oracle.Driver) bool {
+	return builds[0].Capabilities().Has(oracle.CapFresh) && builds[1].Capabilities().Has(oracle.CapFresh)
 }
 
 // hiddenNames returns the names that may be directives of the programs on some servers' command lines.

@@ -44,7 +44,7 @@ func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, pre
 		return nil, nil
 	}
 	kinds := kindsOf(both)
-	for _, t := range matrix.Templates(sheetHeader, startOf(both, predated), sheetsText, effectsText) {
+	for _, t := range matrix.Templates(sheetHeader, startOf(both, predated), sheetsText, effectsText, wrongText) {
 		for _, v := range variantsOf(t, both, kinds, lacks) {
 			c, err := v.sheet(t, kinds)
 			if err != nil {
@@ -59,11 +59,21 @@ func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, pre
 	return cases, nil
 }
 
-// kindsOf returns the rows of each kind that sheets.txt names.
-func kindsOf(both [2]tables) map[string][]*matrix.Row {
-	kinds, names := map[string][]*matrix.Row{"text": textRows(both)}, slices.Concat(both[0].catalog.Names(), both[1].catalog.Names())
+// namesOf returns the commands that either build lists, sorted.
+func namesOf(both [2]tables) []string {
+	names := slices.Concat(both[0].catalog.Names(), both[1].catalog.Names())
 	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
+	return slices.Compact(names)
+}
+
+// kindsOf returns the rows of each kind that the templates name.
+func kindsOf(both [2]tables) map[string][]*matrix.Row {
+	kinds := map[string][]*matrix.Row{"text": textRows(both)}
+	addWrongKinds(kinds, both)
+	for _, name := range namesOf(both) {
+		if name == "debug" && kinds["debug"] != nil { // each subcommand has a row of its own
+			continue
+		}
 		kind, r, long := rowsOf(name, both)
 		add := func(kind string, r *matrix.Row, wanted bool) {
 			if wanted && (r.Calls != nil || r.Held != "") {
@@ -170,6 +180,9 @@ var ofClients = lazyre.New(`^(CLIENT|COMMANDLOG|LATENCY|MODULE|SCRIPT|SLOWLOG) `
 func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Row, lacks feature.Set) (out []variant) {
 	family := strings.TrimSuffix(t.Name, "_{{name}}")
 	if own, ok := effectVariants(family, both, lacks); ok {
+		return own
+	}
+	if own, ok := wrongVariants(family, kinds); ok {
 		return own
 	}
 	switch family {

@@ -8,23 +8,34 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/sweep"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // ForSweep returns the [Sheets] as the sweep draws them. Its own mixtures take the place of the fixed ones. They start without the
-// state of package used, so that a seed and a baseline of the sweep mean the same in every format.
-func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (m sweep.Matrix) {
+// state of package used, so that a seed and a baseline of the sweep mean the same in every format that lacks wrong.txt.
+// The first build is the reference, and predated has the checks that are newer than the baseline.
+func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, predated checks.Set) (m sweep.Matrix) {
 	both, ok := askBoth(ctx, builds)
 	if !ok {
 		return m
 	}
-	kinds := kindsOf(both)
-	for _, t := range matrix.Templates(sheetHeader, format5StartText, sheetsText) {
+	kinds, templates := kindsOf(both), []string{format5StartText, sheetsText}
+	if !predated.Has(checks.WrongInputs) {
+		templates = append(templates, wrongText)
+	}
+	for _, t := range matrix.Templates(sheetHeader, templates...) {
 		for _, v := range variantsOf(t, both, kinds, lacks) {
 			if !strings.HasPrefix(v.texts["name"], "mix_") {
-				m.Sheets = append(m.Sheets, func() (*scenario.Case, error) { return v.sheet(t, kinds) })
+				m.Sheets = append(m.Sheets, func() (*scenario.Case, error) {
+					c, err := v.sheet(t, kinds)
+					if err != nil || !matrix.HasUnsafe(c) {
+						return c, err
+					}
+					return withoutFatal(ctx, builds[0], c)
+				})
 				continue
 			}
 			m.Choices = sharedChoices(both, lacks)

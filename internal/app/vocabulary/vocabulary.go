@@ -1,8 +1,8 @@
 // Package vocabulary asks servers for their commands and directives, and finds those that are new against the reference or that no case
 // uses. It adds those of the live servers to the matrix, and makes the sheets for two builds. It runs no case.
 //
-// The templates of those sheets are in sheets.txt and effects.txt. They need no recording, so they can send what only a new server has, and
-// both builds contribute alike. A server that lists a command without its subcommands or documentation gets those of Redis 8.6. CONFIG GET
+// The templates of those sheets are in sheets.txt, effects.txt and wrong.txt. They need no recording, so they can send what only a new server
+// has, and both builds contribute alike. A server that lists a command without its subcommands or documentation gets those of Redis 8.6. CONFIG GET
 // * leaves out hidden directives, so both builds are also asked for every hyphenated name among the strings of their programs.
 package vocabulary
 
@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/internal/harness/payload"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -48,6 +49,9 @@ type tables struct {
 	choices map[string]choice
 	// keepsExpired is set if the server can be kept from deleting expired keys by itself.
 	keepsExpired bool
+	debugNames   []string
+	// payloads is what askBoth adds.
+	payloads map[string]payload.Payload
 	// bounds is what withBounds adds.
 	bounds map[string][]string
 }
@@ -136,6 +140,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 		t.hints = hintsOf(do, t.catalog)
 		t.modes = modesOf(do, t)
 		t.keepsExpired = string(do([]string{"DEBUG", "SET-ACTIVE-EXPIRE", "0"})[0].Str) == "OK"
+		t.debugNames = debugNamesOf(do)
 		t.choices = choicesOf(do, t.directives.reply)
 	}
 	if level >= withBounds {

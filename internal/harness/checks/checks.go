@@ -41,10 +41,12 @@ const (
 	ShortWaits
 	// AllInvariants goes on to the next invariant of a node after one that is known to be broken.
 	AllInvariants
+	// WrongInputs has the wrong counts that two builds get in the recorded sheets, and the trial of unsafe rows on the reference.
+	WrongInputs
 )
 
 // OfTwoBuilds are the checks that only two builds get.
-const OfTwoBuilds = Fields | Counts | Inputs | Swarm | UsedState | SwarmAnswers | Packets
+const OfTwoBuilds = Fields | Counts | Inputs | Swarm | UsedState | SwarmAnswers | Packets | WrongInputs
 
 // added has the checks that came with each format. Files without a format line are of format 1, or older.
 var added = []Set{
@@ -56,7 +58,7 @@ var added = []Set{
 	6: UsedState,
 	7: SwarmAnswers,
 	8: Packets | Storms | ShortWaits,
-	9: PacketMatrix | AllInvariants,
+	9: PacketMatrix | AllInvariants | WrongInputs,
 }
 
 // After returns the checks that came after a format.

@@ -76,6 +76,9 @@ func (c *Cell) Blame(wanted, given string) (command string, want, got []string) 
 	if m := c.Column.mode(); m != nil {
 		return m.blame(c.Row.Command(), Lines(wanted), Lines(given))
 	}
+	if c.readsBack() {
+		return c.blameReadBack(Lines(wanted), Lines(given))
+	}
 	want, wantOthers := c.split(wanted)
 	got, gotOthers := c.split(given)
 	for i, name := range bystanders {

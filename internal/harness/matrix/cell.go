@@ -1,6 +1,7 @@
 package matrix
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -86,6 +87,9 @@ var values = map[string][]Helper{
 // HasType reports whether keys of a type can be created.
 func HasType(name string) bool { return values[name] != nil }
 
+// Types returns the names of those types, sorted.
+func Types() []string { return slices.Sorted(maps.Keys(values)) }
+
 // Keys returns the keys of the call. Each has a hash tag.
 func (c *Cell) Keys() []string { return c.keys }
 
@@ -169,7 +173,7 @@ func (c *Cell) request() (before []Helper, observed [][]string) {
 	case c.Column.has(inScript):
 		return before, [][]string{append([]string{"EVAL", script, "0"}, c.Call...)}
 	case !c.Column.has(inMulti):
-		return before, [][]string{c.Call}
+		return before, append([][]string{c.Call}, c.afterCall()...)
 	}
 	before = append(before, Helper{[]string{"MULTI"}, "+OK"})
 	if c.Column.has(beside) { // this gives the transaction a slot, which is not the subscriber's

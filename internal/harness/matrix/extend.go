@@ -29,6 +29,9 @@ func Extend(sheet *scenario.Case, rows []*Row) *scenario.Case {
 		if !r.Has(directive) {
 			st.Input = r.Lines()
 		}
+		if r.Has(Live) {
+			st.Conds = r.conditions(nil)
+		}
 		if r.Has(Specified) {
 			if st.Expect = s.refusals(cells); st.Expect == nil {
 				continue

@@ -52,12 +52,17 @@ const (
 	Unordered
 	// Harmless marks a row that stands in for a held one, with calls that leave the situation as it is. Its step lists them.
 	Harmless
+	// ReadsBack reads, dumps and deletes what each call has stored; see payload.go.
+	ReadsBack
+	// Unsafe marks a row with calls that a correct server need not survive. A run tries them on the reference first.
+	Unsafe
 	// directive marks a row of [Directive].
 	directive
 )
 
 var traitNames = []string{
-	"writes", "varies", "alone", "kills", "specified", "live", "disrupts", "measures", "unordered", "harmless", "directive",
+	"writes", "varies", "alone", "kills", "specified", "live", "disrupts", "measures", "unordered", "harmless",
+	"reads-back", "unsafe", "directive",
 }
 
 // Has reports whether t has any of the other traits.

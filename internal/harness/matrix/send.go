@@ -130,6 +130,9 @@ func (c *Cell) send(s Server) (lines []string, err error) {
 		}
 	}
 	replies = replies[len(before):]
+	if c.readsBack() {
+		return c.readBackLines(s, replies), nil
+	}
 	if c.Column.has(inMulti) {
 		replies = c.ofTransaction(replies[0], replies[1])
 	}

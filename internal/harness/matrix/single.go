@@ -17,7 +17,7 @@ func Single(sheet *scenario.Case, line, index int, wanted []string) *scenario.Ca
 	at := s.index(line)
 	cell, head := s.Cells(line)[index], s.head(at)
 	cell.resolve(wanted[:index])
-	asRow := cell.Row.Has(Live) || cell.Column.has(anyMode)
+	asRow := cell.Row.Has(Live|ReadsBack) || cell.Column.has(anyMode)
 	var setUp []scenario.Step
 	for i, st := range s.steps[:at] {
 		switch {
@@ -89,6 +89,8 @@ func (c *Cell) steps(node, answer string) (steps []scenario.Step) {
 		if observed = append(observed, []string{"CONFIG", "GET", c.Row.Name}); len(replies) == 1 {
 			replies = append(replies, []string{"*2", fmt.Sprintf("  %q", c.Row.Name), fmt.Sprintf("  %q", c.Call[3])})
 		}
+	case c.readsBack(): // such a cell becomes commands only to find a crash
+		replies = slices.Repeat([][]string{{mask.Any}}, len(observed))
 	case len(observed) == 1:
 		replies = [][]string{slices.Concat(replies...)}
 	case len(replies) == 1:

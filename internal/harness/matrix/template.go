@@ -66,15 +66,21 @@ func (t Template) Sheet(rowsOf func(kind string) []*Row) (*scenario.Case, error)
 // step returns the step of a row, with the actor and the conditions of its kind.
 func (r *Row) step(kind *scenario.Step) scenario.Step {
 	words := strings.Fields(r.Name)
-	st := scenario.Step{Conds: slices.Clone(kind.Conds), Actor: kind.Actor, Words: scenario.Words(append([]string{RowVerb}, words...)...)}
+	st := scenario.Step{Conds: r.conditions(kind.Conds), Actor: kind.Actor, Words: scenario.Words(append([]string{RowVerb}, words...)...)}
 	if r.Has(Live | Harmless) {
 		st.Input = r.Lines()
 	}
-	// A missing feature is one cause already. Data is not named, because a sheet needs it as a whole.
+	return st
+}
+
+// conditions adds the features that the row needs to some conditions, since a missing feature is one cause already. Data is not named,
+// because a sheet needs it as a whole.
+func (r *Row) conditions(others []scenario.Cond) []scenario.Cond {
+	words, conds := strings.Fields(r.Name), slices.Clone(others)
 	for f := range (feature.OfCommand(words[0], words[len(words)-1]) &^ feature.Data).Each() {
-		if cond := (scenario.Cond{Name: f.String()}); !slices.Contains(st.Conds, cond) {
-			st.Conds = append(st.Conds, cond)
+		if cond := (scenario.Cond{Name: f.String()}); !slices.Contains(conds, cond) {
+			conds = append(conds, cond)
 		}
 	}
-	return st
+	return conds
 }

@@ -1,4 +1,4 @@
-// Package payload takes apart what DUMP and FUNCTION DUMP return. It does not read the value inside.
+// Package payload takes apart, damages and puts together what DUMP and FUNCTION DUMP return. It does not read the value inside.
 package payload
 
 import (
@@ -23,16 +23,32 @@ var jones = crc64.MakeTable(0x95ac9329ac4bc9b5)
 
 // Parse reads a quoted string as a payload. ok is false if it is too short to be one.
 func Parse(quoted string) (p Payload, ok bool) {
-	const versionLen, sumLen = 2, 8
 	b, err := resp.Unquote(escapeUTF8(strings.TrimSpace(quoted)))
-	if err != nil || len(b) < versionLen+sumLen {
+	if err != nil {
+		return p, false
+	}
+	return Read(b)
+}
+
+// Read is [Parse] for the bytes themselves.
+func Read(b []byte) (p Payload, ok bool) {
+	const versionLen, sumLen = 2, 8
+	if len(b) < versionLen+sumLen {
 		return p, false
 	}
 	end := len(b) - sumLen
-	sum := ^crc64.Update(^uint64(0), jones, b[:end]) // Redis inverts neither the start value nor the result
 	version := binary.LittleEndian.Uint16(b[end-versionLen:])
-	return Payload{string(b[:end-versionLen]), version, version != 0 && sum == binary.LittleEndian.Uint64(b[end:])}, true
+	return Payload{string(b[:end-versionLen]), version, version != 0 && checksum(b[:end]) == binary.LittleEndian.Uint64(b[end:])}, true
 }
+
+// Sealed returns the body with its version and a valid checksum, as RESTORE takes it.
+func (p Payload) Sealed() string {
+	b := binary.LittleEndian.AppendUint16([]byte(p.Body), p.Version)
+	return string(binary.LittleEndian.AppendUint64(b, checksum(b)))
+}
+
+// checksum is Redis's CRC-64, which inverts neither the start value nor the result.
+func checksum(b []byte) uint64 { return ^crc64.Update(^uint64(0), jones, b) }
 
 // escapeUTF8 escapes the bytes beyond ASCII. A case leaves those of a checksum unescaped where they happen to form a character.
 func escapeUTF8(text string) string {

@@ -1,0 +1,83 @@
+package cmdgen
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+)
+
+// This file makes the calls whose count, such as numkeys, does not match the arguments that follow it.
+
+// countMark prefixes the name of a count in the place of its value.
+const countMark = "\x00count"
+
+var countName = lazyre.New(`^num|(^|[-_])count$`)
+
+// markCounts finds the integers that say how often the next argument is repeated. The name tells them from an index or a size.
+func markCounts(args []arg) {
+	for i := range args {
+		a := &args[i]
+		precedesList := i+1 < len(args) && args[i+1].multiple && args[i+1].token == nil
+		a.isCount = a.use == useCount || a.kind == kindInteger && precedesList && countName.MatchString(a.name)
+		markCounts(a.kids)
+	}
+}
+
+// wrongCounts returns the values that a count of n gets. A parser may add a position to it, double it, or cut it to 32 bits, so some of
+// them overflow there and some turn into n.
+func wrongCounts(n int64) (out []string) {
+	for _, count := range []int64{
+		math.MaxInt32, 0, -1, n - 1, n + 1,
+		1 << 30, 1 << 31, 1<<31 + n, math.MinInt32, math.MaxUint32, 1 << 32, 1<<32 + n,
+		1 << 62, math.MaxInt64, math.MinInt64, math.MinInt64 + n,
+	} {
+		out = append(out, strconv.FormatInt(count, 10))
+	}
+	return append(out, strconv.FormatUint(1<<63, 10))
+}
+
+// wrongCountCalls returns, for each count of a command, the first call that has it with each wrong value. A command that may name an
+// address gets none, because a wrong count moves the arguments behind it.
+func (c *Command) wrongCountCalls() (out [][]string) {
+	if c.MayDial() {
+		return nil
+	}
+	calls, _ := c.documented().callsIn(style{marksCounts: true, onlyComplete: true})
+	seen := map[string]bool{}
+	for _, marked := range calls {
+		valid := slices.Clone(marked)
+		var places []int
+		for i, word := range marked {
+			if !strings.HasPrefix(word, countMark) {
+				continue
+			}
+			valid[i] = strconv.Itoa(repeats)
+			if !seen[word] {
+				seen[word], places = true, append(places, i)
+			}
+		}
+		for _, i := range places {
+			for _, count := range wrongCounts(repeats) {
+				out = append(out, slices.Concat(valid[:i], []string{count}, valid[i+1:]))
+			}
+		}
+	}
+	return out
+}
+
+// CountRow returns the row of wrong counts for two builds, with the kind of the command. It is nil if there are no calls.
+func (c *Command) CountRow() (kind string, r *matrix.Row) {
+	calls := c.wrongCountCalls()
+	if calls == nil {
+		return "", nil
+	}
+	if kind, r, _ = c.PairRows(nil); kind == KindHeld {
+		return "", nil
+	}
+	r.Calls, r.Options = calls, 1
+	return kind, r
+}

@@ -1,0 +1,55 @@
+package cmdgen
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/slotdiff/slotdiff/fixtures/commands"
+)
+
+func TestEveryCountMeetsItsLimits(t *testing.T) {
+	for name, calls := range map[string][]string{
+		"hexpire":       {"HEXPIRE @k 100000000 FIELDS N 1 2"},
+		"msetex":        {"MSETEX N @k 1 @k 2"},
+		"eval":          {`EVAL "return 1" N @k @k`},
+		"xackdel":       {"XACKDEL @k 1 IDS N 1 2"},
+		"hotkeys|start": {"HOTKEYS START METRICS 1 SLOTS N 3300 3301"},
+	} {
+		_, r := LoadCatalog().ByName[name].CountRow()
+		if r == nil {
+			t.Fatalf("%s has no count", name)
+		}
+		for _, call := range calls {
+			for count := range strings.FieldsSeq("0 -1 1 3 2147483647 2147483648 4294967296 4294967298 9223372036854775807 9223372036854775808") {
+				if want := strings.Replace(call, " N ", " "+count+" ", 1); !slices.Contains(spelled(r), want) {
+					t.Errorf("there is no call %s among those like %s", want, spelled(r)[0])
+				}
+			}
+		}
+	}
+}
+
+// A large index or size is valid, and may make a server allocate that much.
+func TestOnlyWhatAnnouncesArgumentsIsACount(t *testing.T) {
+	var table []commands.Info
+	var docs []commands.Doc
+	for name, next := range map[string][]string{"numitems": {"multiple"}, "item-count": {"multiple"}, "size": {"multiple"}, "count": nil} {
+		table = append(table, commands.Info{Name: name, Arity: -3, Flags: []string{"readonly"}})
+		docs = append(docs, commands.Doc{Name: name, Group: "list", Arguments: []commands.Arg{
+			{Name: "key", Type: "key"}, {Name: name, Type: "integer"}, {Name: "item", Type: "string", Flags: next},
+		}})
+	}
+	var got []string
+	for _, c := range NewCatalog(table, docs).All {
+		if _, r := c.CountRow(); r != nil {
+			got = append(got, c.Name)
+		}
+	}
+	slices.Sort(got)
+	if diff := cmp.Diff([]string{"item-count", "numitems"}, got); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -1,0 +1,51 @@
+package vocabulary
+
+import (
+	_ "embed" // the rows
+	"slices"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+)
+
+// No table lists the subcommands of DEBUG, so they come from its help.
+
+//go:embed debug.txt
+var debugText string
+
+var subcommandLine = lazyre.New(`^([A-Z][A-Z0-9_-]{0,63})( |$)`)
+
+// debugNamesOf returns the subcommands that DEBUG HELP lists, such as "DEBUG SLEEP". There are none if the server refuses DEBUG.
+func debugNamesOf(do session) (names []string) {
+	for _, line := range texts(do([]string{"DEBUG", "HELP"})[0]) {
+		if m := subcommandLine.FindStringSubmatch(line); m != nil && m[1] != "DEBUG" {
+			names = append(names, "DEBUG "+m[1])
+		}
+	}
+	return names
+}
+
+// debugRows returns the rows for the subcommands that either build lists. Those that debug.txt lacks are held.
+func debugRows(both [2]tables) (rows []*matrix.Row) {
+	known, err := matrix.ParseRows(debugText)
+	if err != nil {
+		panic("vocabulary: debug.txt: " + err.Error()) // it is embedded
+	}
+	names := slices.Concat(both[0].debugNames, both[1].debugNames)
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		switch at := slices.IndexFunc(known, func(r *matrix.Row) bool { return r.Name == name }); {
+		case at < 0:
+			rows = append(rows, &matrix.Row{Name: name, Traits: matrix.Live, Held: "it is not known to be harmless"})
+		case known[at].MostKeys() == 0:
+			rows = append(rows, known[at])
+		default:
+			for _, valueType := range matrix.Types() {
+				r := *known[at]
+				r.Type = valueType
+				rows = append(rows, &r)
+			}
+		}
+	}
+	return rows
+}

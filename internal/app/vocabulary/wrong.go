@@ -1,0 +1,120 @@
+package vocabulary
+
+import (
+	"context"
+	_ "embed" // the sheets
+	"runtime"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/calls"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/parallel"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// wrongText continues sheets.txt with the sheets about wrong counts, damaged payloads and debugging.
+//
+//go:embed wrong.txt
+var wrongText string
+
+// wrongFormat is the first format of baselines that has them.
+const wrongFormat = 9
+
+// addWrongKinds adds the rows of each kind that wrong.txt names.
+func addWrongKinds(kinds map[string][]*matrix.Row, both [2]tables) {
+	_, kinds["wrong-count"] = countRows(both)
+	kinds["debug"] = debugRows(both)
+	for _, s := range samples() {
+		kinds["checked-"+s.name], kinds["unchecked-"+s.name] = s.rows(both)
+	}
+}
+
+// wrongVariants is [variantsOf] for a template of wrong.txt. ok is false for any other.
+func wrongVariants(family string, kinds map[string][]*matrix.Row) (out []variant, ok bool) {
+	switch family {
+	case "live_counts":
+		if kinds["wrong-count"] != nil {
+			out = []variant{named("")}
+		}
+	case "live_debug":
+		if kinds["debug"] != nil {
+			out = []variant{named("")}
+		}
+	case "live_debugger":
+		for _, mode := range []string{"SYNC", "YES"} {
+			v := named(mode)
+			v.texts["mode"] = mode
+			if slices.ContainsFunc(kinds[calls.KindAdmin], func(r *matrix.Row) bool { return r.Name == "SCRIPT DEBUG" }) {
+				out = append(out, v)
+			}
+		}
+	case "live_payloads":
+		for _, s := range samples() {
+			v := named(s.name)
+			v.texts["set"] = s.settings()
+			if kinds["checked-"+s.name] != nil {
+				out = append(out, v)
+			}
+		}
+	default:
+		return nil, false
+	}
+	for i := range out {
+		out[i].since = wrongFormat
+	}
+	return out, true
+}
+
+// countRows returns a row of wrong counts for each command that has a count in either build. The plain ones leave the situation as it
+// is, and the others may change it.
+func countRows(both [2]tables) (plain, others []*matrix.Row) {
+	for _, name := range namesOf(both) {
+		var row *matrix.Row
+		isPlain := true
+		for _, t := range both {
+			if t.catalog.Info(name) == nil {
+				continue
+			}
+			kind, own := t.catalog.CountRow(name)
+			if own == nil {
+				continue
+			}
+			if isPlain = isPlain && (kind == calls.KindKeyed || kind == calls.KindKeyless); row != nil {
+				own = union(row, own)
+			}
+			row = own
+		}
+		switch {
+		case row == nil:
+		case isPlain:
+			plain = append(plain, row)
+		default:
+			others = append(others, row)
+		}
+	}
+	return plain, others
+}
+
+// ExtendForTwoBuilds is [Extend], and prepares the wrong inputs. The recorded sheets gain the wrong counts, because a node reads a count of
+// keys to route a call in any situation. The sheets of payloads hold back those that the reference does not survive.
+func ExtendForTwoBuilds(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case {
+	cases = Extend(ctx, reference, target, cases)
+	if !slices.ContainsFunc(cases, endsInRow) || !startsBoth([2]oracle.Driver{reference, target}) {
+		return cases
+	}
+	counts, _ := countRows([2]tables{ask(ctx, reference, withCatalog), ask(ctx, target, withCatalog)})
+	prepared := slices.Clone(cases) // a trial does not begin once ctx has ended
+	parallel.Repeat(ctx, len(cases), runtime.GOMAXPROCS(0), func(i int) bool {
+		switch c := cases[i]; {
+		case matrix.HasUnsafe(c):
+			if safe, err := withoutFatal(ctx, reference, c); err == nil { // otherwise the judge rules on each crash
+				prepared[i] = safe
+			}
+		case endsInRow(c):
+			prepared[i] = matrix.Extend(c, counts)
+		}
+		return true
+	})
+	return prepared
+}

@@ -1,0 +1,95 @@
+package matrix
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/harness/payload"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// In a [ReadsBack] row, each call stores a value. The cell then reads, dumps and deletes its key. Unless the call is refused, its answer
+// has those replies too, and each of their lines begins with the command.
+
+// readers has the commands that go through a whole value of each type.
+var readers = map[string][][]string{
+	"string":     {{"GET", Key}},
+	"list":       {{"LRANGE", Key, "0", "-1"}, {"LINDEX", Key, "-1"}},
+	"set":        {{"SMEMBERS", Key}},
+	"hash":       {{"HGETALL", Key}},
+	"sorted-set": {{"ZRANGE", Key, "0", "-1", "WITHSCORES"}, {"ZREVRANGE", Key, "0", "-1"}},
+	"stream":     {{"XINFO", "STREAM", Key, "FULL"}, {"XREVRANGE", Key, "+", "-"}},
+}
+
+// readsBack reports whether the cell does so. In a transaction, a script or a mode it only sends its call.
+func (c *Cell) readsBack() bool {
+	return c.Row.Has(ReadsBack) && c.keys != nil && !c.Column.has(inMulti|inScript|anyMode)
+}
+
+// afterCall returns the commands with which the cell reads back.
+func (c *Cell) afterCall() (commands [][]string) {
+	if !c.readsBack() {
+		return nil
+	}
+	for _, command := range slices.Concat(readers[c.Row.Type], [][]string{{"DUMP", Key}, {"DEL", Key}}) {
+		command = slices.Clone(command)
+		command[slices.Index(command, Key)] = c.keys[0]
+		commands = append(commands, command)
+	}
+	return commands
+}
+
+// readBackLines returns the answer that the replies to the call and to [Cell.afterCall] make.
+func (c *Cell) readBackLines(s Server, replies []resp.Value) []string {
+	lines := c.text(s, replies[0])
+	if replies[0].IsError() {
+		return lines
+	}
+	after := c.afterCall()
+	for i, command := range after {
+		reply, traits := replies[1+i], Traits(0)
+		switch {
+		case command[0] == "SMEMBERS" || command[0] == "HGETALL":
+			traits = Unordered
+		case command[0] == "DUMP" && reply.Kind == resp.Bulk && !reply.IsNull():
+			reply.Str = withoutOrder(reply.Str)
+		}
+		lines = append(lines, labeled(command[0]+": ", liveText(s, command, traits, reply))...)
+	}
+	for _, surplus := range replies[1+len(after):] {
+		lines = append(lines, c.text(s, surplus)...)
+	}
+	return lines
+}
+
+// withoutOrder describes a payload in a way that does not depend on the order in which a hash table has its members.
+func withoutOrder(dumped []byte) []byte {
+	p, _ := payload.Read(dumped)
+	sum := 0
+	for _, b := range []byte(p.Body) {
+		sum += int(b)
+	}
+	return fmt.Appendf(nil, "%d bytes whose sum is %d", len(p.Body), sum)
+}
+
+// blameReadBack returns the first command whose replies differ in two answers of a [ReadsBack] row, and those replies.
+func (c *Cell) blameReadBack(wanted, given []string) (command string, want, got []string) {
+	if wanted[0] != given[0] {
+		return c.Row.Command(), wanted[:1], given[:1]
+	}
+	for _, after := range c.afterCall() {
+		of := func(answer []string) (lines []string) {
+			for _, line := range answer {
+				if own, is := strings.CutPrefix(line, after[0]+": "); is {
+					lines = append(lines, own)
+				}
+			}
+			return lines
+		}
+		if want, got = of(wanted), of(given); want != nil && got != nil && !slices.Equal(want, got) {
+			return after[0], want, got
+		}
+	}
+	return c.Row.Command(), wanted, given
+}
