@@ -87,6 +87,15 @@ func TestDefaultOfAHeldDirective(t *testing.T) {
 	}
 }
 
+// The script calls a command that the new build lacks, which the debugger shows as it steps over that line.
+func TestSessionOfTheLuaDebugger(t *testing.T) {
+	t.Parallel()
+	sum, out := runNew(t, t.TempDir(), redisWith(t, "", ""), redisWith(t, "", `--rename-command LPOP ""`), "matrix/live_debugger_sync", "--retries", "0")
+	if sum.ExitCode != 1 || !strings.Contains(out, "a/debugger STEP") {
+		t.Errorf("exit %d with %+v", sum.ExitCode, sum.Causes)
+	}
+}
+
 // The new build looks for its data in another file, so it passes every restart of its own.
 func TestUpgradeThatLosesTheData(t *testing.T) {
 	t.Parallel()

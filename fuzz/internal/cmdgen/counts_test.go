@@ -11,22 +11,20 @@ import (
 )
 
 func TestEveryCountMeetsItsLimits(t *testing.T) {
-	for name, calls := range map[string][]string{
-		"hexpire":       {"HEXPIRE @k 100000000 FIELDS N 1 2"},
-		"msetex":        {"MSETEX N @k 1 @k 2"},
-		"eval":          {`EVAL "return 1" N @k @k`},
-		"xackdel":       {"XACKDEL @k 1 IDS N 1 2"},
-		"hotkeys|start": {"HOTKEYS START METRICS 1 SLOTS N 3300 3301"},
+	for name, call := range map[string]string{
+		"hexpire":   "HEXPIRE @k 100000000 FIELDS N 1 2",
+		"msetex":    "MSETEX N @k 1 @k 2",
+		"eval":      `EVAL "return 1" N @k @k`,
+		"xackdel":   "XACKDEL @k 1 IDS N 1 2",
+		"trimslots": "TRIMSLOTS RANGES N 3300 3300 3301 3301",
 	} {
 		_, r := LoadCatalog().ByName[name].CountRow()
 		if r == nil {
 			t.Fatalf("%s has no count", name)
 		}
-		for _, call := range calls {
-			for count := range strings.FieldsSeq("0 -1 1 3 2147483647 2147483648 4294967296 4294967298 9223372036854775807 9223372036854775808") {
-				if want := strings.Replace(call, " N ", " "+count+" ", 1); !slices.Contains(spelled(r), want) {
-					t.Errorf("there is no call %s among those like %s", want, spelled(r)[0])
-				}
+		for count := range strings.FieldsSeq("0 -1 1 3 2147483647 2147483648 4294967296 4294967298 9223372036854775807 9223372036854775808") {
+			if want := strings.Replace(call, " N ", " "+count+" ", 1); !slices.Contains(spelled(r), want) {
+				t.Errorf("there is no call %s among those like %s", want, spelled(r)[0])
 			}
 		}
 	}

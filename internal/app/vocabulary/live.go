@@ -182,7 +182,7 @@ func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Ro
 	if own, ok := effectVariants(family, both, lacks); ok {
 		return own
 	}
-	if own, ok := wrongVariants(family, kinds); ok {
+	if own, ok := wrongVariants(family, both, kinds); ok {
 		return own
 	}
 	switch family {

@@ -49,7 +49,9 @@ type tables struct {
 	choices map[string]choice
 	// keepsExpired is set if the server can be kept from deleting expired keys by itself.
 	keepsExpired bool
-	debugNames   []string
+	// debugNames are the subcommands of DEBUG, and debugsLua is set if the server has the Lua debugger.
+	debugNames []string
+	debugsLua  bool
 	// payloads is what askBoth adds.
 	payloads map[string]payload.Payload
 	// bounds is what withBounds adds.
@@ -141,6 +143,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 		t.modes = modesOf(do, t)
 		t.keepsExpired = string(do([]string{"DEBUG", "SET-ACTIVE-EXPIRE", "0"})[0].Str) == "OK"
 		t.debugNames = debugNamesOf(do)
+		t.debugsLua = string(do([]string{"SCRIPT", "DEBUG", "SYNC"})[0].Str) == "OK"
 		t.choices = choicesOf(do, t.directives.reply)
 	}
 	if level >= withBounds {

@@ -31,7 +31,7 @@ func addWrongKinds(kinds map[string][]*matrix.Row, both [2]tables) {
 }
 
 // wrongVariants is [variantsOf] for a template of wrong.txt. ok is false for any other.
-func wrongVariants(family string, kinds map[string][]*matrix.Row) (out []variant, ok bool) {
+func wrongVariants(family string, both [2]tables, kinds map[string][]*matrix.Row) (out []variant, ok bool) {
 	switch family {
 	case "live_counts":
 		if kinds["wrong-count"] != nil {
@@ -45,7 +45,7 @@ func wrongVariants(family string, kinds map[string][]*matrix.Row) (out []variant
 		for _, mode := range []string{"SYNC", "YES"} {
 			v := named(mode)
 			v.texts["mode"] = mode
-			if slices.ContainsFunc(kinds[calls.KindAdmin], func(r *matrix.Row) bool { return r.Name == "SCRIPT DEBUG" }) {
+			if both[0].debugsLua || both[1].debugsLua {
 				out = append(out, v)
 			}
 		}
@@ -100,10 +100,13 @@ func countRows(both [2]tables) (plain, others []*matrix.Row) {
 // keys to route a call in any situation. The sheets of payloads hold back those that the reference does not survive.
 func ExtendForTwoBuilds(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case {
 	cases = Extend(ctx, reference, target, cases)
-	if !slices.ContainsFunc(cases, endsInRow) || !startsBoth([2]oracle.Driver{reference, target}) {
+	if !startsBoth([2]oracle.Driver{reference, target}) {
 		return cases
 	}
-	counts, _ := countRows([2]tables{ask(ctx, reference, withCatalog), ask(ctx, target, withCatalog)})
+	var counts []*matrix.Row
+	if slices.ContainsFunc(cases, endsInRow) {
+		counts, _ = countRows([2]tables{ask(ctx, reference, withCatalog), ask(ctx, target, withCatalog)})
+	}
 	prepared := slices.Clone(cases) // a trial does not begin once ctx has ended
 	parallel.Repeat(ctx, len(cases), runtime.GOMAXPROCS(0), func(i int) bool {
 		switch c := cases[i]; {

@@ -2,8 +2,10 @@ package bugs
 
 import (
 	"bytes"
+	"math"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -31,6 +33,7 @@ type detector struct {
 var detectors = map[string]detector{
 	"replicate-with-slots":             {shows: lazyre.New(`numslots.*clusterSetMaster`)},
 	"hsetex-field-twice":               {command: setsFieldTwice, shows: lazyre.New(`expireMeta\.trash`)},
+	"hexpire-count-overflows":          {command: overflowsFieldCount},
 	"auth-behind-unwritten-reply":      {steps: queues(`AUTH|HELLO .* AUTH`, ``)},
 	"set-get-hash-ill-formed":          {command: getsWithMalformedDigest},
 	"msetex-in-a-script":               {command: func(argv [][]byte) bool { return is(argv[0], "EVAL") && index(argv, "MSETEX") > 0 }},
@@ -193,6 +196,19 @@ func is(arg []byte, words ...string) bool {
 
 func index(argv [][]byte, words ...string) int {
 	return slices.IndexFunc(argv, func(a []byte) bool { return is(a, words...) })
+}
+
+// overflowsFieldCount reports whether HEXPIRE or a relative has a count that fits an int, but not together with the position of the fields.
+func overflowsFieldCount(argv [][]byte) bool {
+	if !is(argv[0], "HEXPIRE", "HPEXPIRE", "HEXPIREAT", "HPEXPIREAT") {
+		return false
+	}
+	for i := 1; i < len(argv); i++ {
+		if count, err := strconv.ParseInt(string(argv[i]), 10, 32); err == nil && is(argv[i-1], "FIELDS") && count+int64(i)+1 > math.MaxInt32 {
+			return true
+		}
+	}
+	return false
 }
 
 // setsFieldTwice reports whether HSETEX sets a TTL and names a field twice.

@@ -15,6 +15,7 @@ var trials = map[string]struct {
 	fixed string
 }{
 	"hsetex-field-twice":           {[]string{"a HSETEX k PX 100000000 FIELDS 2 f 1 f " + strings.Repeat("x", 65)}, ":1"},
+	"hexpire-count-overflows":      {[]string{"a HEXPIRE k 60 FIELDS 2147483647 f"}, "-"},
 	"auth-behind-unwritten-reply":  {[]string{"a send PING\nAUTH nobody x\nPING", "a recv count=2 within=5s"}, "-"},
 	"pfmerge-without-sources":      {[]string{"a MULTI", "a PFMERGE a", "a SET b 1", "a EXEC"}, "-"},
 	"client-kill-in-a-transaction": {[]string{"a/s SSUBSCRIBE a", "a MULTI", "a GET b", "a CLIENT KILL TYPE pubsub", "a EXEC"}, "  :1"},

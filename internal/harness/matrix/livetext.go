@@ -34,7 +34,7 @@ func liveText(s Server, call []string, t Traits, reply resp.Value) []string {
 		if strings.Contains(line, "}") {
 			line = ownKeys.ReplaceAllString(line, anyKey)
 		}
-		if len(line) > len(noValue) && !strings.Contains(line, noValue) && call[0] != "SCRIPT" {
+		if len(line) > len(noValue) && !strings.Contains(line, noValue) && !hasDigests(call) {
 			line = randomID.ReplaceAllString(line, "<id>")
 		}
 		if isNow(line) {
@@ -47,6 +47,9 @@ func liveText(s Server, call []string, t Traits, reply resp.Value) []string {
 	}
 	return lines
 }
+
+// hasDigests reports whether 40 digits in the reply to a call are a digest of data, and no random id.
+func hasDigests(call []string) bool { return call[0] == "SCRIPT" || call[0] == "DEBUG" }
 
 // isNow reports whether a line is an integer that is a time of the last hour, in seconds or milliseconds. Two instances often agree on it.
 func isNow(line string) bool {
