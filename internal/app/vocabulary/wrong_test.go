@@ -12,6 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -107,5 +108,24 @@ func TestDebugIsHeldBySubcommand(t *testing.T) {
 	}
 	if strings.Contains(sheets["calls"], " row DEBUG\n") {
 		t.Error("DEBUG is also held back as a whole")
+	}
+}
+
+// Redis 8.6 crashes on some payloads of a stream if it does not check them.
+func TestSweepHoldsBackFatalPayloads(t *testing.T) {
+	t.Parallel()
+	oracletest.Release(t, "redis", "8.6")
+	builds := [2]oracle.Driver{oracletest.Redis(t), oracletest.Redis(t)}
+	all, old := ForSweep(t.Context(), builds, 0, 0).Sheets, ForSweep(t.Context(), builds, 0, checks.WrongInputs).Sheets
+	held := map[string]int{}
+	for _, draw := range all[len(old):] {
+		sheet, err := draw()
+		if err != nil || matrix.HasUnsafe(sheet) {
+			t.Fatalf("a sheet has not been tried: %v", err)
+		}
+		held[strings.TrimPrefix(sheet.Name(), LivePrefix)] = len(heldRows(sheet))
+	}
+	if n, drawn := held["payloads_string"]; !drawn || n > 0 || held["payloads_stream"] == 0 {
+		t.Errorf("held rows: %v", held)
 	}
 }
