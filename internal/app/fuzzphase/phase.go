@@ -29,6 +29,8 @@ import (
 const (
 	// A --max-time of ampleTime searches leaves the cases time even if trials stretch the search as far as they may.
 	ampleTime = 4
+	// fewCases is how many cases leave the processors mostly idle, because they wait for their servers.
+	fewCases = 4
 	// filesForBoth is the least limit on open files that the cases, which plan with all of them, leave enough of.
 	filesForBoth = 1 << 14
 )
@@ -69,6 +71,24 @@ type Phases struct{ swarm, bus *phase }
 // Begin is called before the cases, and starts the searches that can run in parallel with them.
 func Begin(ctx context.Context, plans Plans, o Options) Phases {
 	return Phases{begin(ctx, plans.Swarm, o), begin(ctx, plans.Bus, o)}
+}
+
+// Overlapping returns the settings of a number of cases, changed so that a hurried search begins once only a few cases are left. The reruns
+// of one flaky case can take minutes, in which the processors would idle.
+func (p Phases) Overlapping(ctx context.Context, settings gate.Run, cases int) gate.Run {
+	hasResult := map[string]bool{}
+	counted := func(event func(*verdict.Result)) func(*verdict.Result) {
+		return func(res *verdict.Result) {
+			event(res)
+			hasResult[res.Case] = true
+			if left := cases - len(hasResult); 0 < left && left <= fewCases {
+				p.swarm.startBesideLastCases(ctx)
+				p.bus.startBesideLastCases(ctx)
+			}
+		}
+	}
+	settings.Pending, settings.Finished = counted(settings.Pending), counted(settings.Finished)
+	return settings
 }
 
 // AwaitSearch is called after the cases. It returns once the fuzzers use neither the servers nor the baseline.
@@ -151,12 +171,18 @@ func (p *phase) forgoEpisodes(reason outcome.Outcome) {
 
 func (p *phase) isWanted() bool { return p.Runs(p.Suite) }
 
-// followsCases reports whether the two would compete for a limited time or for open files, or the fuzzer would count in the coverage of
-// the cases, or they change the baseline's mode.
-func (p *phase) followsCases() bool {
-	hurried := p.Cases.MaxTime > 0 && p.Cases.MaxTime < ampleTime*p.searchTime()
-	competes := p.Duration > 0 || hurried || resources.Files() < filesForBoth
-	return competes || p.MeasuresCoverage || len(p.Suite.Modes()) > 1
+// followsCases reports whether the search does not begin with the cases.
+func (p *phase) followsCases() bool { return p.isHurried() || p.excludesCases() }
+
+// isHurried reports whether the search would compete with the cases for a short --max-time.
+func (p *phase) isHurried() bool {
+	return p.Cases.MaxTime > 0 && p.Cases.MaxTime < ampleTime*p.searchTime()
+}
+
+// excludesCases reports whether the search cannot run beside any case: it has a time of its own, there are too few open files for both, it
+// would count in the coverage of the cases, or the cases change the baseline's mode.
+func (p *phase) excludesCases() bool {
+	return p.Duration > 0 || resources.Files() < filesForBoth || p.MeasuresCoverage || len(p.Suite.Modes()) > 1
 }
 
 func (p *phase) isStopped(cases gate.Outcome) bool {
@@ -186,6 +212,12 @@ func (p *phase) start(ctx context.Context) {
 			<-released.Done()
 		})
 	})
+}
+
+func (p *phase) startBesideLastCases(ctx context.Context) {
+	if p.searched == nil && p.isWanted() && !p.excludesCases() {
+		p.start(ctx)
+	}
 }
 
 // startAfter starts a search that follows the cases, unless it has started or the run ends with the cases.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -84,5 +85,33 @@ func TestTheRestOfARunOwesItsEpisodesEvenIfItsCasesAreSkipped(t *testing.T) {
 		if open := afterCases(t, plans, verdict.Skip); ran != isRest || open != nil {
 			t.Errorf("rest %t: the episode has run: %t, still open: %v", isRest, ran, open)
 		}
+	}
+}
+
+func TestAHurriedSearchBeginsWhenFewCasesAreLeft(t *testing.T) {
+	if resources.Files() < filesForBoth {
+		t.Skip("a search follows all cases with so few open files")
+	}
+	rules, err := gate.New(gate.Options{New: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	hasRun, ignore := make(chan struct{}), func(*verdict.Result) {}
+	plan := planOf(swarmFuzzer, func(context.Context) { close(hasRun) })
+	settings := gate.Run{Entries: new(register.Entries), MaxTime: ampleTime*plan.searchTime() - time.Second, Pending: ignore, Finished: ignore}
+	phases := Begin(t.Context(), Plans{Swarm: plan}, Options{
+		Suite: &gate.Suite{Gate: rules}, Cases: settings, Out: report.New(report.JSON, io.Discard, report.Options{}),
+		Campaign: campaign.Options{Triage: triage.Options{Target: faketest.New(nil)}},
+	})
+	settings = phases.Overlapping(t.Context(), settings, fewCases+2)
+	settings.Pending(&verdict.Result{Case: "first"})
+	settings.Finished(&verdict.Result{Case: "first"})
+	if phases.swarm.searched != nil {
+		t.Fatalf("the search has begun with %d cases left", fewCases+1)
+	}
+	settings.Finished(&verdict.Result{Case: "second"})
+	<-hasRun
+	if _, err := phases.Finish(t.Context(), gate.Outcome{}); err != nil {
+		t.Error(err)
 	}
 }

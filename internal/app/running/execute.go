@@ -63,7 +63,7 @@ func execute(ctx context.Context, r *opened) *executed {
 	began := time.Now()
 	settings.Added, settings.Entries = r.addedNames(ctx), &e.entries
 	fuzzers := r.beginFuzzers(ctx, settings, e.out)
-	e.cases = r.suite.Run(ctx, r.Cases, settings)
+	e.cases = r.suite.Run(ctx, r.Cases, fuzzers.Overlapping(ctx, settings, len(r.Cases)))
 	fuzzers.AwaitSearch(e.cases)
 
 	hide := report.Doing(e.out, func() string { return "preparing the report" })
