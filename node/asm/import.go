@@ -20,6 +20,8 @@ type importSide struct {
 	next    int64     // when more of the buffer may be applied, in ms
 	ended   bool      // STREAM-EOF arrived while the buffer was draining
 	full    bool      // reaching the buffer limit has been logged
+	// refusedBuffer is set if the buffer has had a SNAPSHOT-EOF, so that the connection is about to be closed.
+	refusedBuffer bool
 }
 
 // Import starts importing slots. It returns the task's id, or the reason for the refusal. Mirrors asmCreateImportTask.
@@ -289,6 +291,8 @@ func (m *Manager) lost(t *Task, ch Channel, why string) {
 			"Source node did not respond to command during RDBCHANNELSYNCSLOTS handshake")
 	case t.State == AccumulateBuffer:
 		m.failTask(t, "Main channel - Read error: %s", why)
+	case t.importing.refusedBuffer: // asmSyncBufferStreamToDb fails the task before the connection is freed
+		m.failTask(t, "Main channel - Failed to stream into the DB")
 	case t.State == StreamingBuffer || t.State == WaitStreamEOF || t.State == ReadyToStream:
 		m.failTask(t, "Main channel - Connection is closed")
 	case t.State == Connecting:
@@ -305,6 +309,9 @@ func (m *Manager) SnapshotEnded(now int64) bool {
 	t := m.task
 	if t == nil || !t.Import || t.State != AccumulateBuffer || t.snapshot != ChannelTransfer {
 		m.logf(true, "Unexpected CLUSTER SYNCSLOTS SNAPSHOT-EOF command")
+		if t != nil && t.State == StreamingBuffer {
+			t.importing.refusedBuffer = true
+		}
 		return false
 	}
 	if m.breaks(Snapshot, t) {
