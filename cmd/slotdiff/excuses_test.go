@@ -169,3 +169,25 @@ func (s excuseScene) result(t *testing.T, dir, line string) excusetest.Result {
 	}
 	return r
 }
+
+// The length of the value depends on the seed, so the reference differs from itself by more than the target is off.
+func TestWrongAnswerThatVariesWithTheSeed(t *testing.T) {
+	t.Parallel()
+	dir, mustRun := withRedis(t)
+	for extra, name := range []string{"old", "new"} {
+		instead := resp.AppendCommandStrings(nil, "EVAL", fmt.Sprint("return redis.call('STRLEN', KEYS[1]) + ", extra), "1", "{b}k")
+		writeFaulty(t, dir, shellquote.Join("TRIGGER="+string(resp.AppendCommandStrings(nil, "STRLEN", "{b}k")), "INSTEAD="+string(instead)))
+		if err := os.Rename(filepath.Join(dir, "faulty"), filepath.Join(dir, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	setuptest.Write(t, filepath.Join(dir, "a.trace"), `swarm 1
+nodes master
+clock virtual seed 1
+master/c1 do EVAL "redis.call('SET', KEYS[1], string.rep('x', 1 + redis.call('TIME')[2] % 1000))" 1 {b}k
+master/c1 do STRLEN {b}k
+`)
+	const replay = "fuzz swarm --new --replay a.trace --execs 1 --out results --oracle cmd:./old --target cmd:./"
+	mustRun(replay+"old", outcome.ExitOK, "nothing is new")
+	mustRun(replay+"new", outcome.ExitDifferent, "STRLEN: :1, not :0")
+}

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/internal/dropped"
 	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -225,6 +226,9 @@ func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []tria
 
 // filed notes that a candidate is done. The hit of a known bug has no group, so its episode counts it.
 func (r *runner) filed(c triage.Candidate, known bool) {
+	if c.Mismatch != nil {
+		r.keepDropped(dropped.Of(c.Mismatch.Dropped))
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.queued--
@@ -236,6 +240,16 @@ func (r *runner) filed(c triage.Candidate, known bool) {
 	}
 	ep.left--
 	r.count()
+}
+
+// keepDropped saves the traces of differences that were ruled to be noise.
+func (r *runner) keepDropped(traces dropped.Traces) {
+	r.mu.Lock()
+	err := traces.AddTo(r.dir)
+	r.mu.Unlock()
+	if err != nil {
+		r.fail(fmt.Errorf("campaign: %w", err))
+	}
 }
 
 // count adds the episodes that are done to the totals, in order. r.mu is held.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/internal/dropped"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
@@ -77,7 +78,7 @@ func MergeWith(dirs []string, root string, now time.Time, policy outcome.Policy)
 	return s.printable(), run, err
 }
 
-// join adds up campaigns, and copies their findings and corpora to dir. It leaves the outcomes to the caller.
+// join adds up campaigns, and copies their findings, noise and corpora to dir. It leaves the outcomes to the caller.
 func join(dir string, parts []*part) (s *Summary, err error) {
 	first := parts[0]
 	s = &Summary{
@@ -110,6 +111,10 @@ func join(dir string, parts []*part) (s *Summary, err error) {
 		s.Unexamined += p.Unexamined
 		s.Avoided = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Avoided, p.Avoided))))
 		s.Bugs = s.Bugs.With(p.Bugs)
+		noise, err := dropped.Read(p.dir)
+		if err = errors.Join(err, noise.AddTo(dir)); err != nil {
+			return nil, err
+		}
 	}
 	s.Policy.OnlyNew = !slices.ContainsFunc(parts, func(p *part) bool { return !p.Policy.OnlyNew })
 	s.Policy.FailFlaky = slices.ContainsFunc(parts, func(p *part) bool { return p.Policy.FailFlaky })

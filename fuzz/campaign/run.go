@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/internal/dropped"
 	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -316,8 +317,10 @@ func (r *runner) end(interrupted bool) (*Summary, error) {
 	r.mu.Unlock()
 	r.saveState(true)
 	sum := r.summary(interrupted)
+	noise, readErr := dropped.Read(r.dir)
+	sum.Untested = slices.Concat(sum.Untested, noise.Describe())
 	_, err := sum.write(sum)
-	err = cmp.Or(err, r.progress.summary(sum))
+	err = cmp.Or(readErr, err, r.progress.summary(sum))
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return sum, errors.Join(r.failed, err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/internal/dropped"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
@@ -24,7 +25,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Part is what a campaign adds to a run of cases: its checks, or one finding with its files.
+// Part is what a campaign adds to a run of cases: its checks with the traces of their noise, or one finding with its files.
 type Part struct {
 	*verdict.Result
 	// Files is by name, and Input names the one to replay. Without one, the whole run is repeated.
@@ -45,8 +46,9 @@ func Parts(prefix string, sum *campaign.Summary, began time.Time) ([]Part, error
 		checks.Unreached, checks.Cause = outcome.Stopped, "no episode was completed; give it more time"
 	}
 	triage.Conclude(checks, sum.Policy)
+	noise, readErr := dropped.Read(sum.Dir)
 	findings, err := Findings(prefix, sum, began)
-	return append([]Part{{Result: checks}}, findings...), err
+	return append([]Part{{Result: checks, Files: noise}}, findings...), cmp.Or(readErr, err)
 }
 
 // Findings converts a campaign's findings to run results whose names begin with prefix.

@@ -43,7 +43,7 @@ type Input interface {
 // Mismatch is an episode in which the builds differ.
 type Mismatch struct {
 	Input
-	// Given is set if the user has supplied the input, which is then not reduced.
+	// Given is set if the user has supplied the input, which is then reduced only to tell a change from noise.
 	Given bool
 	// AllowsAdditions lets the differences with a [Difference].NewCommand pass.
 	AllowsAdditions bool
@@ -52,4 +52,14 @@ type Mismatch struct {
 	// Facts gets the outcome of each difference from triage, which then calls Done.
 	Facts outcome.Tally
 	Done  func()
+	// Dropped gets the differences that triage has ruled to be noise, one for each symptom.
+	Dropped []Dropped
+}
+
+// Dropped is a difference that is noise, with an input that shows it.
+type Dropped struct {
+	Difference
+	In Input
+	// Why says how that was found.
+	Why string
 }

@@ -113,7 +113,7 @@ func (d *Difference) resembles(other Difference) bool {
 		return gap == otherGap
 	}
 	isSlight := d.Kind == Field && math.Abs(gap) <= drift*size
-	return isSlight || otherGap/gap > drift
+	return otherGap/gap > drift || isSlight && otherGap/gap > 0
 }
 
 var number = lazyre.New(`-?\d+`)

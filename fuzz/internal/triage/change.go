@@ -20,7 +20,7 @@ import (
 )
 
 // This file turns an episode in which two builds answer differently into one group for each change. Known changes are set aside (change_known.go).
-// Any other difference is confirmed (change_confirm.go), reduced (change_reduce.go) and filed.
+// Any other difference is confirmed (change_confirm.go), reduced (change_reduce.go) and filed. What looks like noise may be reduced too (change_noise.go).
 //
 // Invariant: every limit is a count, so the same mismatches in the same order give the same groups.
 
@@ -113,21 +113,24 @@ func (j *changeJob) countUnexamined(differences int) {
 	j.changes.unexamined.Add(1)
 }
 
-// fileFirst files the change that causes the first confirmed difference. It returns the differences that remain to be classified.
+// fileFirst files the change that causes the first confirmed difference. It returns the differences that remain to be classified. Noise is looked
+// at last, because it may be an effect of that change.
 func (j *changeJob) fileFirst(ctx context.Context, in answers.Input, open []answers.Difference) (left []answers.Difference) {
 	began := time.Now()
-	all, others := j.confirm(ctx, in, open, episodeSeeds, func(race judge.Ruling) bool {
+	all, unstable := j.confirm(ctx, in, open, episodeSeeds, func(race judge.Ruling) bool {
 		return race != judge.Rare || j.changes.vainTrials < maxVainTrials
 	})
 	if ctx.Err() != nil {
 		return open
 	}
-	if j.Facts.Merge(others); all == nil {
-		return nil
+	j.Facts.Add(outcome.Transient, len(open)-len(all)-len(unstable))
+	if all == nil {
+		return j.fileLeaning(ctx, in, unstable, began)
 	}
 	for _, d := range all {
 		left = append(left, d.Difference)
 	}
+	left = append(left, unstable...)
 	j.changes.reductions++
 	defer PauseSearch(ctx)()
 	c, ok := j.reduceToOrigin(ctx, change{input: in, sought: all[0]})
@@ -136,15 +139,26 @@ func (j *changeJob) fileFirst(ctx context.Context, in answers.Input, open []answ
 		return left[1:]
 	}
 	c.outOfTime = !ok
+	j.fileOrigin(&c, all[0], in.Steps(), began)
+	return j.afterFiling(in, left)
+}
+
+// fileOrigin files the reduced change that has the effect, and reports whether the change is new.
+func (j *changeJob) fileOrigin(c *change, effect confirmed, originalSteps int, began time.Time) (isNew bool) {
 	origin := j.identify(c.input, c.sought.Difference)
-	j.changes.noteEffects(origin, append(slices.Clip(c.all), all[0]))
+	j.changes.noteEffects(origin, append(slices.Clip(c.all), effect))
 	if o := j.known(origin); o != "" {
 		j.Facts.Add(o, 1)
-	} else {
-		j.fileChange(&c, origin, in.Steps(), began)
+		return false
 	}
+	j.fileChange(c, origin, originalSteps, began)
+	return true
+}
+
+// afterFiling returns the differences that remain to be classified once the origin of the first one is known.
+func (j *changeJob) afterFiling(in answers.Input, left []answers.Difference) []answers.Difference {
 	if s := j.classify(in, left[:1]); s.open != nil && len(s.features) == 0 { // its origin has no steps that could be left out
-		return slices.DeleteFunc(left, func(d answers.Difference) bool { return d.Symptom == all[0].Symptom })
+		return slices.DeleteFunc(left, func(d answers.Difference) bool { return d.Symptom == s.open[0].Symptom })
 	}
 	return left
 }

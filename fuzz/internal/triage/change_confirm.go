@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/confirm"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // This file makes the runs by which the judge separates changes from noise: under further seeds, and for a race in a trial.
@@ -51,6 +50,17 @@ type suspect struct {
 	judge.Seeded
 }
 
+// question says which runs a sample has, and which differences need all of them.
+type question struct {
+	// The runs have n seeds from first on.
+	first, n int
+	// referenceOnly leaves out the runs of the target.
+	referenceOnly bool
+	isOpen        func(judge.Seeded) bool
+}
+
+func isNoNoise(s judge.Seeded) bool { return s.Rule() != judge.Noise }
+
 // lastNeededStep returns the step that a run must reach to show all the differences, or zero if it must run to the end.
 func lastNeededStep(suspects []suspect) (step int) {
 	for i := range suspects {
@@ -69,8 +79,8 @@ type seededRun struct {
 	transcript *answers.Transcript
 }
 
-// addTo adds what the run shows to each suspect, and returns those that are not noise.
-func (r seededRun) addTo(runs *answers.Reruns, suspects []suspect) []suspect {
+// addTo adds what the run shows to each suspect.
+func (r seededRun) addTo(runs *answers.Reruns, suspects []suspect) {
 	runs.Add(r.side, r.transcript)
 	for i := range suspects {
 		if s := &suspects[i]; r.side == answers.Reference {
@@ -79,27 +89,28 @@ func (r seededRun) addTo(runs *answers.Reruns, suspects []suspect) []suspect {
 			s.Builds = append(s.Builds, runs.Builds(s.Difference))
 		}
 	}
-	return slices.DeleteFunc(suspects, func(s suspect) bool { return s.Rule() == judge.Noise })
 }
 
-// sample reruns an input under n seeds from first on, and returns the differences that are not noise. The reruns stop once none is left.
+// sample reruns an input under further seeds, and returns the differences that stay open. The reruns stop once none is left.
 //
 // Later mismatches wait for it, so the runs of a round go on at once. Each round has twice the seeds of the one before, on any machine.
-func (j *changeJob) sample(ctx context.Context, in answers.Input, found []answers.Difference, first, n int, sides ...answers.Side) (left []suspect) {
+func (j *changeJob) sample(ctx context.Context, in answers.Input, found []answers.Difference, q question) (left []suspect) {
 	for _, d := range found {
 		left = append(left, suspect{Difference: d})
 	}
 	runs := answers.RerunsOf(in.Pair())
-	for done := 0; done < n && len(left) > 0; done = 2*done + 1 {
+	for done := 0; done < q.n && len(left) > 0; done = 2*done + 1 {
 		var round []seededRun
-		for seed := done; seed < min(2*done+1, n); seed++ {
-			for _, side := range sides {
-				round = append(round, seededRun{side: side, seed: first + seed})
+		for seed := done; seed < min(2*done+1, q.n); seed++ {
+			round = append(round, seededRun{side: answers.Reference, seed: q.first + seed})
+			if !q.referenceOnly {
+				round = append(round, seededRun{side: answers.Target, seed: q.first + seed})
 			}
 		}
 		j.runAtOnce(ctx, in, round, lastNeededStep(left))
 		for _, r := range round {
-			left = r.addTo(runs, left)
+			r.addTo(runs, left)
+			left = slices.DeleteFunc(left, func(s suspect) bool { return !q.isOpen(s.Seeded) })
 		}
 	}
 	return left
@@ -118,13 +129,13 @@ func (j *changeJob) runAtOnce(ctx context.Context, in answers.Input, round []see
 	all.Wait()
 }
 
-// confirm returns the differences that count, in their order, and counts the others. If none shows under every seed, the most frequent race gets a
-// trial, provided that its ruling deserves one.
+// confirm returns the differences that count, in their order, and those that are noise. The rest are transient. If none shows under every seed, the
+// most frequent race gets a trial, provided that its ruling deserves one.
 func (j *changeJob) confirm(ctx context.Context, in answers.Input, found []answers.Difference, first int, deservesTrial func(judge.Ruling) bool) (
-	all []confirmed, others outcome.Tally,
+	all []confirmed, unstable []answers.Difference,
 ) {
-	left := j.sample(ctx, in, found, first, judge.Seeds-1, answers.Reference, answers.Target)
-	others.Add(outcome.Unstable, len(found)-len(left))
+	left := j.sample(ctx, in, found, question{first: first, n: judge.Seeds - 1, isOpen: isNoNoise})
+	unstable = without(found, left)
 	for _, s := range left {
 		if s.Rule() == judge.Confirmed {
 			all = append(all, confirmed{Difference: s.Difference})
@@ -136,8 +147,14 @@ func (j *changeJob) confirm(ctx context.Context, in answers.Input, found []answe
 			all = j.tryRace(ctx, in.WithoutLimits(), race.Difference, first+judge.Seeds)
 		}
 	}
-	others.Add(outcome.Transient, len(left)-len(all))
-	return all, others
+	return all, unstable
+}
+
+// without returns the differences that are not among the suspects.
+func without(found []answers.Difference, suspects []suspect) []answers.Difference {
+	return slices.DeleteFunc(slices.Clone(found), func(d answers.Difference) bool {
+		return slices.ContainsFunc(suspects, func(s suspect) bool { return s.Difference == d })
+	})
 }
 
 // tryRace returns nil unless the judge confirms a difference, and the reference keeps its value throughout. Later mismatches wait for the
@@ -152,7 +169,7 @@ func (j *changeJob) tryRace(ctx context.Context, in answers.Input, d answers.Dif
 			if referenceVaries.Load() {
 				return judge.Sample{}
 			}
-			left := j.sample(ctx, in, []answers.Difference{d}, seed+int(runs.Add(1)), 1, answers.Reference, answers.Target)
+			left := j.sample(ctx, in, []answers.Difference{d}, question{first: seed + int(runs.Add(1)), n: 1, isOpen: isNoNoise})
 			if len(left) == 0 || left[0].Reference[0] != noise.NoSymptom {
 				referenceVaries.Store(true)
 				return judge.Sample{}

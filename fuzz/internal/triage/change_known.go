@@ -26,6 +26,8 @@ type changes struct {
 	filed map[string]*Group
 	// triggers maps a symptom to the trigger features of the known changes that have caused it.
 	triggers map[causekey.Key][]string
+	// vainNoise has the symptoms of the noise whose reduction has found no new change.
+	vainNoise []causekey.Key
 	// These count toward the limits.
 	failing, reductions, vainTrials int
 	unexamined                      atomic.Int32

@@ -18,6 +18,8 @@ type change struct {
 	sought confirmed
 	all    []confirmed
 	tries  int
+	// leans is set while the sought difference is noise that leans, which only a shorter input can confirm.
+	leans bool
 	// outOfTime is set if the campaign has ended before the input was reduced and confirmed.
 	outOfTime bool
 }
@@ -43,18 +45,18 @@ func (j *changeJob) reduceToOrigin(ctx context.Context, c change) (_ change, ok 
 }
 
 // reduceFor shrinks the input and confirms the result. It falls back to earlier stages, because a reduction may remove the steps that made the
-// difference deterministic.
+// difference deterministic. Noise that stays noise is returned with its smallest input.
 func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool) {
 	stages, isRace := []answers.Input{c.input}, c.sought.race != nil
-	if !j.Given {
+	if !j.Given || c.leans {
 		smaller, tries, err := c.input.Shrink(ctx, c.sought.Difference, func(in answers.Input, d answers.Difference) bool {
-			return j.looksStable(ctx, in, d, isRace)
+			return j.looksAlike(ctx, in, d, &c)
 		})
 		j.fail(ctx, err)
 		stages, c.tries = smaller, c.tries+tries
 	}
 	for _, at := range slices.Compact([]int{len(stages) - 1, len(stages) * 2 / 3, 0}) {
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || c.leans && at == 0 { // the first stage is known to be noise
 			break
 		}
 		found, _ := stages[at].Pair().Compare()
@@ -66,20 +68,23 @@ func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool)
 			return change{input: stages[at], sought: all[i], all: all, tries: c.tries}, true
 		}
 	}
+	if c.leans {
+		c.input = stages[len(stages)-1]
+	}
 	return c, false
 }
 
-// looksStable applies the judge's law with fewer seeds, and for a race only to the reference. A short candidate gets more, because its runs are cheap
-// and its timing is brittle.
-func (j *changeJob) looksStable(ctx context.Context, in answers.Input, d answers.Difference, isRace bool) bool {
+// looksAlike reports whether a candidate keeps the difference of a change. It applies the judge's law with fewer seeds, and for a race only to the
+// reference. Noise only has to lean. A short candidate gets more seeds, because its runs are cheap and its timing is brittle.
+func (j *changeJob) looksAlike(ctx context.Context, in answers.Input, d answers.Difference, c *change) bool {
 	const short, seedsIfShort = 4 * subject.FewSteps, 3
-	sides, seeds := []answers.Side{answers.Reference, answers.Target}, 1
+	q := question{first: candidateSeeds, n: 1, referenceOnly: c.sought.race != nil, isOpen: isNoNoise}
 	if in.Steps() <= short {
-		seeds = seedsIfShort
+		q.n = seedsIfShort
 	}
-	if isRace {
-		sides = sides[:1]
+	if c.leans {
+		q.isOpen = judge.Seeded.Leans
 	}
-	left := j.sample(ctx, in, []answers.Difference{d}, candidateSeeds, seeds, sides...)
-	return len(left) > 0 && left[0].Rule() == judge.Confirmed
+	left := j.sample(ctx, in, []answers.Difference{d}, q)
+	return len(left) > 0 && (c.leans || left[0].Rule() == judge.Confirmed)
 }

@@ -15,7 +15,9 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
@@ -134,6 +136,9 @@ func (p *phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
 	}
 	if sum.Unexamined > 0 {
 		p.leaveOut("fuzz " + p.name + " has left out " + sum.DescribeUnexamined() + ".")
+	}
+	for _, phrase := range sum.Untested {
+		p.leaveOut(fmt.Sprintf("fuzz %s has left out %s. See %s.", p.name, phrase, evidence.CaseFolder(p.prefix()+"episodes", runner.Strict)))
 	}
 	for _, c := range sum.Coverage {
 		if c.Class == "pair" && c.Total > 0 {

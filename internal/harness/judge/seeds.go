@@ -12,9 +12,15 @@ import (
 // If the reference keeps its value from seed to seed, the answer has changed if the target never has that value, and is a race if it sometimes
 // has. If the reference varies, the answer has changed only if the target always differs with a symptom that the reference never shows against
 // itself. A symptom is the way in which two answers differ, such as an error in the place of a string.
+//
+// Late in a long episode, most counters vary with the seed, so a wrong count looks like noise. But equal builds agree under each seed. Noise in which
+// the builds always differ in one direction is therefore reduced, and the law is applied to the short input.
 
 // Seeds is the number of seeds, including the input's own, under which a difference is examined.
 const Seeds = 8
+
+// LeaningSeeds is the number of seeds, including the input's own, under which noise must lean to be reduced. That only decides where time is spent.
+const LeaningSeeds = 4
 
 // Seeded is what the seeds after the input's own have shown so far.
 type Seeded struct {
@@ -31,7 +37,7 @@ func (s Seeded) Rule() Ruling {
 	switch agreements := count(s.Builds, noise.NoSymptom); {
 	case slices.Contains(s.Reference, noise.SameSymptom):
 		return Noise
-	case count(s.Builds, noise.SameSymptom) == len(s.Builds):
+	case s.Leans():
 		return Confirmed
 	case !steady:
 		return Noise
@@ -42,6 +48,9 @@ func (s Seeded) Rule() Ruling {
 	}
 	return Rare
 }
+
+// Leans reports whether the builds have differed in the same way and direction under every seed, however the reference varies.
+func (s Seeded) Leans() bool { return count(s.Builds, noise.SameSymptom) == len(s.Builds) }
 
 // Hits counts the further seeds under which the builds differ.
 func (s Seeded) Hits() int { return len(s.Builds) - count(s.Builds, noise.NoSymptom) }

@@ -35,6 +35,14 @@ func TestLawOfTheSeeds(t *testing.T) {
 	}
 }
 
+func TestNoiseLeansOnlyIfEverySeedShowsTheSymptom(t *testing.T) {
+	for builds, want := range map[string]bool{"sss": true, "s=s": false, "sso": false} {
+		if s := (Seeded{likenesses("sss"), likenesses(builds)}); s.Leans() != want || s.Rule() != Noise {
+			t.Errorf("%s: %s, leans: %t", builds, s.Rule(), s.Leans())
+		}
+	}
+}
+
 // Triage stops its reruns early, and relies on this.
 func TestFurtherSeedsOnlyWeakenAChange(t *testing.T) {
 	var extend func(s Seeded)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -79,6 +81,28 @@ func ofChangingType(n int64) string {
 
 func random(c call) int64 { return c.Int64N(1 << 30) }
 
+// ofSeed is the same on both builds under one seed, and varies between seeds by more than a wrong value is off.
+func ofSeed(c call) int64 { return rand.New(rand.NewPCG(c.seed, 0)).Int64N(1 << 30) }
+
+// counted is a counter that depends on the seed once the key exists.
+func counted(c call) int64 {
+	if c.data["{b}k"] == "" {
+		return 0
+	}
+	return ofSeed(c)
+}
+
+// leaning has four commands whose answers depend on the seed in any trace, and are larger by some amount.
+func leaning(more int64) patches {
+	all := patches{}
+	for _, command := range leaningCommands {
+		all[command] = func(c call) string { return fmt.Sprint(":", ofSeed(c)+more) }
+	}
+	return all
+}
+
+var leaningCommands = []string{"LLEN", "HLEN", "SCARD", "ZCARD"}
+
 // wordOfSeed is the same on both builds under one seed, and differs between seeds in more than digits.
 func wordOfSeed(c call) string { return string(rune('a' + c.seed%26)) }
 
@@ -127,6 +151,10 @@ var scenes = map[string]scene{
 	"clock":          {number: func(c call) int64 { return c.now }},
 	"same-seed":      {word: wordOfSeed},
 	"race-at-random": {number: random, onceIn: 2},
+
+	"counter":          {number: counted},
+	"always-of-seed":   {number: ofSeed},
+	"after-vain-noise": {number: counted, before: leaningCommands, reference: leaning(0), target: leaning(1)},
 
 	"before-old-crash":  {after: []string{echo}, reference: oldCrash, target: oldCrash},
 	"at-old-crash":      {reference: oldCrashHere, target: oldCrashHere},
@@ -269,5 +297,29 @@ func TestNewCommandIsOneEntry(t *testing.T) {
 	s.campaign(t, dir, next, "", true)
 	if sum := s.campaign(t, dir, next, "", false); sum.ExitCode != 0 {
 		t.Errorf("its entry does not accept it: %+v", sum.Findings)
+	}
+}
+
+// The first trace of a field is as short as its reduction has made it. Later ones are not reduced, and do not replace it.
+func TestDroppedFieldIsNamedWithItsTrace(t *testing.T) {
+	t.Parallel()
+	reference, target := &store{patches: leaning(0)}, &store{patches: leaning(1)}
+	e := gateOf(reference, target, nil)
+	e.opts.Trace = traceOf("SET {b}k v", "GET {b}k", "LLEN {b}k", "GET {b}k").InVirtualTime(1)
+	sum := runCampaign(t, e, false, func(o *campaign.Options) { o.Execs = 2 })
+	if sum.ExitCode != outcome.ExitOK || sum.Totals.Facts[outcome.Unstable] != 2 || len(sum.Untested) != 1 ||
+		!strings.HasSuffix(sum.Untested[0], "noise/: LLEN: integer of another value") {
+		t.Fatalf("exit code %d, %v, %q", sum.ExitCode, sum.Totals.Facts, sum.Untested)
+	}
+	merged, _, err := campaign.Merge([]string{sum.Dir}, t.TempDir(), time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, _ := filepath.Glob(filepath.Join(merged.Dir, "noise", "*.trace")) // the pattern is valid
+	if len(files) != 1 {
+		t.Fatalf("the traces are %q", files)
+	}
+	if saved, err := trace.Read(files[0]); err != nil || len(saved.Steps) != 1 || !saved.Steps[0].Is("LLEN") {
+		t.Errorf("%v in\n%s", err, setuptest.Read(t, files[0]))
 	}
 }

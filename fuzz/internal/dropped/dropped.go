@@ -1,0 +1,96 @@
+// Package dropped keeps a trace for each field in which two builds have differed, and which triage has ruled to be noise. The traces are in one folder
+// of a campaign, so a resumed campaign still has them.
+package dropped
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+)
+
+const (
+	// folder is in the directory of a campaign, or in that of a gate's episodes.
+	folder = "noise"
+	// mark begins the last line of each file. The name of the field follows it.
+	mark = "# dropped as noise: "
+)
+
+// Traces maps the path of each file, relative to its campaign and with slashes, to its text.
+type Traces map[string][]byte
+
+// Of returns the traces of some differences. If [evidence.OmitsShipped], a file only names its field, because a trace that is not reduced may also
+// have a failure that has shipped.
+func Of(all []answers.Dropped) Traces {
+	traces := Traces{}
+	for _, d := range all {
+		var text []byte
+		if !evidence.OmitsShipped() {
+			files, _ := d.In.Describe(d.Difference, d.Why)
+			text = files[0].Data
+		}
+		name := strings.TrimPrefix(cause.Stable(d.Symptom.String()), string(cause.Divergence)+" ")
+		slug := cause.Cause{Kind: cause.Divergence, Core: name}.Slug()
+		traces[path.Join(folder, slug+".trace")] = fmt.Appendln(text, mark+safetext.Line(name))
+	}
+	return traces
+}
+
+// Read returns the traces of the campaign in dir.
+func Read(dir string) (Traces, error) {
+	entries, err := os.ReadDir(filepath.Join(dir, folder))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	traces := Traces{}
+	for _, e := range entries {
+		text, readErr := os.ReadFile(filepath.Join(dir, folder, e.Name()))
+		if err = errors.Join(err, readErr); bytes.Contains(text, []byte(mark)) {
+			traces[path.Join(folder, e.Name())] = text
+		}
+	}
+	return traces, err
+}
+
+// AddTo saves the traces in the campaign in dir. A field keeps its shortest trace.
+func (t Traces) AddTo(dir string) error {
+	for name, text := range t {
+		file := filepath.Join(dir, filepath.FromSlash(name))
+		if old, err := os.Stat(file); err == nil && old.Size() <= int64(len(text)) {
+			continue
+		}
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+			return err
+		}
+		if err := fileutil.Replace(file, text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Describe returns a phrase that names each field, or nil if there is none.
+func (t Traces) Describe() []string {
+	if len(t) == 0 {
+		return nil
+	}
+	var names []string
+	for _, file := range slices.Sorted(maps.Keys(t)) {
+		text := string(t[file])
+		name, _, _ := strings.Cut(text[strings.LastIndex(text, mark)+len(mark):], "\n")
+		names = append(names, name)
+	}
+	return []string{fmt.Sprintf("differences that the reference also shows from seed to seed, with a trace each in %s/: %s", folder, strings.Join(names, "; "))}
+}
