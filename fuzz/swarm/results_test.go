@@ -105,3 +105,29 @@ func TestConfirmedFindingFailsARun(t *testing.T) {
 		t.Errorf("%+v", p.Result)
 	}
 }
+
+func TestNoiseIsNoChangeOfARun(t *testing.T) {
+	for _, ruling := range []outcome.Outcome{outcome.Varies, outcome.Busy, outcome.Waived, outcome.Outlier, outcome.Rare} {
+		g := &triage.Group{Kind: cause.Divergence, Cause: "divergence noise PONG", Title: "PONG differs", Dir: t.TempDir()}
+		g.Rule(ruling)
+		policy := outcome.Policy{OnlyNew: true}
+		parts, err := Findings("packets/", &campaign.Summary{Findings: []*triage.Group{g}, Policy: policy}, time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		run, err := evidence.Create(evidence.Options{Dir: t.TempDir(), Command: "run", Policy: policy})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, addErr := run.AddFinding(parts[0].Result, nil, "")
+		dir, sum, err := run.Finish(func(s *evidence.Summary) { s.Policy = policy })
+		if err != nil || addErr != nil {
+			t.Fatal(err, addErr)
+		}
+		var text strings.Builder
+		err = render.New(render.Text, &text, render.Options{}).End(sum, dir)
+		if err != nil || strings.Contains(text.String(), "CHANGED") || strings.Contains(text.String(), "in 0 of") {
+			t.Errorf("%s: %v\n%s", ruling, err, &text)
+		}
+	}
+}

@@ -48,10 +48,15 @@ func isOpen(c verdict.Cause) bool {
 	return c.Outcome == outcome.Sighted || c.Outcome == outcome.Unconfirmed && c.Known == ""
 }
 
+// isDismissed reports whether the judge has ruled that a cause says nothing about the target, as it does for noise.
+func isDismissed(c verdict.Cause) bool {
+	return c.Known == "" && slices.Contains([]outcome.Outcome{outcome.Varies, outcome.Busy, outcome.Waived, outcome.Outlier, outcome.Rare}, c.Outcome)
+}
+
 // add notes the causes of one case and returns their keys.
 func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 	for _, c := range res.Causes {
-		if slices.Contains(keys, c.Key) || isRuledFailure(c) || isOpen(c) && res.Verdict != verdict.Fail {
+		if slices.Contains(keys, c.Key) || isRuledFailure(c) || isOpen(c) && res.Verdict != verdict.Fail || isDismissed(c) && res.Verdict == verdict.Known {
 			continue
 		}
 		// A baseline may accept the cause in one step, and not in a later one.
