@@ -46,8 +46,8 @@ type Changes struct {
 	// Unmeasured are the changed source files that have no counters, and Stale those that are newer than the server.
 	Unmeasured []string `json:"unmeasured,omitempty"`
 	Stale      []string `json:"stale,omitempty"`
-	// Uncounted has the first line of each change that no counter stands for, such as a macro. Uncompared names the changed submodules that
-	// are not checked out, or lack the earlier commit.
+	// Uncounted has the first line of each change that no counter stands for, such as a macro. The lines that follow deleted code have
+	// entries of their own, with the function "(deleted)". Uncompared names the changed submodules that are not checked out, or lack the earlier commit.
 	Uncounted  []Gap    `json:"uncounted,omitempty"`
 	Uncompared []string `json:"uncompared,omitempty"`
 }

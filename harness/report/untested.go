@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -18,7 +19,7 @@ type untestedPart struct {
 	Rows bool
 	// Minor is set for what is much the same in every run. The terminal leaves it out, and the pages collapse it.
 	Minor bool
-	// Urgent is set for the changed lines that did not run, and for a doubt about that list. The shortest summary has it.
+	// Urgent is set for the changed lines that did not run or were deleted, and for a doubt about those lists. The shortest summary has it.
 	Urgent bool
 }
 
@@ -83,7 +84,10 @@ func coverageParts(s *evidence.Summary) []untestedPart {
 		missed += len(g.Lines)
 		gaps.Items = append(gaps.Items, strings.TrimSpace(g.File+":"+g.Ranges()+" "+g.Function))
 	}
+	uncounted, deleted, places := splitUncounted(changes)
 	switch ran := fmt.Sprintf("%d of %s ran (base %.12s)", changes.Lines-missed, plural(changes.Lines, "changed line"), changes.Since); {
+	case changes.Lines == 0 && deleted != nil:
+		gaps.Text = fmt.Sprintf("No new line since %.12s can be measured.", changes.Since)
 	case changes.Lines == 0 && c.Probes:
 		gaps.Text = fmt.Sprintf("No line that has code changed since %.12s.", changes.Since)
 	case changes.Lines == 0:
@@ -93,24 +97,33 @@ func coverageParts(s *evidence.Summary) []untestedPart {
 	default:
 		gaps.Text = fmt.Sprintf("%s; %d %s:", ran, missed, never)
 	}
-	var uncounted []string
-	for _, g := range changes.Uncounted {
-		uncounted = append(uncounted, g.File+":"+g.Ranges())
+	parts = append(parts, gaps)
+	if missed < changes.Lines { // the shortest summary needs the warning only if it lists no gap
+		parts = append(parts, untestedPart{Text: "A line that ran may still be wrong, because it ran with only some of the possible values.", Urgent: missed == 0})
 	}
 	unmeasured, noCode := "Changed, but without counters in the server:", "Changed, but on lines without a counter:"
 	if c.Probes {
-		places := 0
-		for _, g := range changes.Uncounted {
-			places += len(g.Lines)
-		}
 		unmeasured, noCode = "Changed, but without code in the server's program:", plural(places, "change")+" without code, such as a table or a macro:"
 	}
-	return slices.Concat(parts, []untestedPart{gaps}, slices.DeleteFunc([]untestedPart{
+	return slices.Concat(parts, slices.DeleteFunc([]untestedPart{
+		{Text: "Code was deleted at these lines, and no run can say whether an input needed it:", Items: deleted, Urgent: true},
 		{Text: "Newer than the server, so the lines may be wrong:", Items: changes.Stale},
 		{Text: unmeasured, Items: changes.Unmeasured},
 		{Text: noCode, Items: uncounted},
 		{Text: "Changed submodules whose earlier commit is not fetched:", Items: changes.Uncompared},
 	}, func(p untestedPart) bool { return len(p.Items) == 0 }))
+}
+
+// splitUncounted lists the deleted code apart from the other changes without a counter. places counts those others.
+func splitUncounted(changes *evidence.Changes) (uncounted, deleted []string, places int) {
+	for _, g := range changes.Uncounted {
+		if item := g.File + ":" + g.Ranges(); g.Function == overview.Deleted {
+			deleted = append(deleted, item)
+		} else {
+			uncounted, places = append(uncounted, item), places+len(g.Lines)
+		}
+	}
+	return uncounted, deleted, places
 }
 
 // gapAnnotations returns a workflow command for each function with changed lines that never ran. A part of a run has none, because the

@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
 func TestUntested(t *testing.T) {
@@ -38,7 +39,7 @@ func TestCrashesAreNoLossOfCounters(t *testing.T) {
 	changes := &evidence.Changes{Lines: 2, Gaps: []evidence.Gap{{File: "a.c", Lines: []int{3}}}}
 	c := &evidence.Coverage{Servers: 5, Lost: 2, Crashed: 2, Changes: changes}
 	parts := coverageParts(&evidence.Summary{Untested: &evidence.Untested{Coverage: c}})
-	if len(parts) != 2 || parts[0].Urgent || !strings.HasSuffix(parts[0].Text, "of 3 servers, and not of 2 that crashed.") ||
+	if len(parts) != 3 || parts[0].Urgent || !strings.HasSuffix(parts[0].Text, "of 3 servers, and not of 2 that crashed.") ||
 		!strings.HasSuffix(parts[1].Text, "1 never ran, crashes aside:") {
 		t.Errorf("%+v", parts)
 	}
@@ -62,5 +63,21 @@ func TestIncompleteCoverageSaysSo(t *testing.T) {
 				t.Errorf("want %q in\n%s", want, page)
 			}
 		}
+	}
+}
+
+func TestDeletedLinesAreListedApart(t *testing.T) {
+	changes := &evidence.Changes{Since: "abc", Lines: 1, Uncounted: []evidence.Gap{
+		{File: "a.c", Lines: []int{2}}, {File: "a.c", Function: overview.Deleted, Lines: []int{7, 30}},
+	}}
+	want := []string{
+		"1 of 1 changed line ran (base abc).",
+		"A line that ran may still be wrong, because it ran with only some of the possible values.",
+		"Code was deleted at these lines, and no run can say whether an input needed it: a.c:7,30",
+		"1 change without code, such as a table or a macro: a.c:2",
+	}
+	s := &evidence.Summary{Untested: &evidence.Untested{Coverage: &evidence.Coverage{Probes: true, Changes: changes}}}
+	if diff := cmp.Diff(want, Untested(s)); diff != "" {
+		t.Error(diff)
 	}
 }

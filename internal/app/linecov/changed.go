@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
 // Base is a commit that a work tree is compared with.
@@ -48,6 +49,8 @@ func (b *Base) IsUnchanged(ctx context.Context) bool {
 // comparison is the state of [Base.Changes].
 type comparison struct {
 	evidence.Changes
+	// aims also has the statements beside deleted code. They lead the swarm there, but prove nothing about that code.
+	aims  evidence.Changes
 	root  string
 	files map[string]*File // by their paths below root
 	kinds map[string]bool  // the extensions of source files
@@ -56,7 +59,15 @@ type comparison struct {
 
 // Changes compares the work tree with the commit, and says which of the changed lines did not run. built is when the server was built.
 func (b *Base) Changes(ctx context.Context, p Profile, built time.Time) (*evidence.Changes, error) {
-	c := comparison{evidence.Changes{Since: b.Commit}, b.Root, map[string]*File{}, map[string]bool{".h": true}, built}
+	c, err := b.compare(ctx, p, built)
+	if err != nil {
+		return nil, err
+	}
+	return &c.Changes, nil
+}
+
+func (b *Base) compare(ctx context.Context, p Profile, built time.Time) (*comparison, error) {
+	c := &comparison{Changes: evidence.Changes{Since: b.Commit}, root: b.Root, files: map[string]*File{}, kinds: map[string]bool{".h": true}, built: built}
 	for file, f := range p {
 		if name, below := relative(b.Root, file); below {
 			c.files[name], c.kinds[path.Ext(name)] = f, true
@@ -69,10 +80,7 @@ func (b *Base) Changes(ctx context.Context, p Profile, built time.Time) (*eviden
 	if err != nil {
 		return nil, err
 	}
-	if err := c.add(ctx, b, "", changes); err != nil {
-		return nil, err
-	}
-	return &c.Changes, nil
+	return c, c.add(ctx, b, "", changes)
 }
 
 // add adds the changes of the repository, or of the submodule in the folder dir.
@@ -101,7 +109,7 @@ func (c *comparison) add(ctx context.Context, b *Base, dir string, changes []cha
 			c.Stale = append(c.Stale, name)
 		}
 		if ch.old == "" {
-			addLines(&c.Changes, name, f, f.Numbers())
+			c.addEdits(name, f, edits{counted: f.Numbers()})
 			continue
 		}
 		diff, err := outputWith(ctx, b.env, b.Root, "git", "--literal-pathspecs", "diff", "--unified=0", "--inter-hunk-context=0", "--text", "--no-color",
@@ -109,13 +117,20 @@ func (c *comparison) add(ctx context.Context, b *Base, dir string, changes []cha
 		if err != nil {
 			return err
 		}
-		counted, uncounted := source{f, strings.Split("\n"+string(text), "\n")}.changedLines(string(diff))
-		addLines(&c.Changes, name, f, counted)
-		if uncounted != nil {
-			c.Uncounted = append(c.Uncounted, evidence.Gap{File: name, Lines: uncounted})
-		}
+		c.addEdits(name, f, source{f, strings.Split("\n"+string(text), "\n")}.changedLines(string(diff)))
 	}
 	return nil
+}
+
+func (c *comparison) addEdits(name string, f *File, e edits) {
+	addLines(&c.Changes, name, f, e.counted)
+	addLines(&c.aims, name, f, ascending(slices.Concat(e.counted, e.besideDeleted)))
+	if e.uncounted != nil {
+		c.Uncounted = append(c.Uncounted, evidence.Gap{File: name, Lines: e.uncounted})
+	}
+	if e.deleted != nil {
+		c.Uncounted = append(c.Uncounted, evidence.Gap{File: name, Function: overview.Deleted, Lines: e.deleted})
+	}
 }
 
 func addLines(c *evidence.Changes, name string, f *File, numbers []int) {

@@ -3,6 +3,7 @@
 package linecov
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -73,7 +74,7 @@ func listed(t *testing.T, build string) string {
 		text += " " + g.File + ":" + g.Ranges()
 	}
 	for _, g := range c.Uncounted {
-		text += " uncounted " + g.File + ":" + g.Ranges()
+		text += " " + cmp.Or(g.Function, "uncounted") + " " + g.File + ":" + g.Ranges()
 	}
 	return strings.Join(append([]string{text}, append(c.Unmeasured, c.Uncompared...)...), " unknown ")
 }
@@ -81,12 +82,14 @@ func listed(t *testing.T, build string) string {
 func TestKindsOfChanges(t *testing.T) {
 	const edit = "sed -i 's/votes < needed/votes <= needed/' "
 	for _, tc := range []struct{ name, change, want string }{
-		{"a deleted check", "sed -i 5,6d votes.c", "1 votes.c:5"},
-		{"a check that became a comment", "sed -i '5,6s|^|//|' votes.c", "1 votes.c:7"},
-		{"a deletion at the end of a block", "sed -i 18d votes.c", "1 votes.c:17"},
-		{"a deletion after a block", "sed -i 20d votes.c", "1"},
-		{"an emptied block", "sed -i 17,18d votes.c", "0 uncounted votes.c:17"},
-		{"a deleted function", "sed -i 12d votes.c", "0 uncounted votes.c:12"},
+		{"a deleted check", "sed -i 5,6d votes.c", "0 (deleted) votes.c:5"},
+		{"a deleted check before a line that runs", "sed -i 16,19d votes.c", "0 (deleted) votes.c:16"},
+		{"a deleted check beside an edit", "sed -i '16,19d; s/c++/c += 2/' votes.c", "1 (deleted) votes.c:16"},
+		{"a check that became a comment", "sed -i '5,6s|^|//|' votes.c", "0 (deleted) votes.c:5"},
+		{"a deletion at the end of a block", "sed -i 18d votes.c", "0 (deleted) votes.c:18"},
+		{"a deletion after a block", "sed -i 20d votes.c", "0 (deleted) votes.c:20"},
+		{"an emptied block", "sed -i 17,18d votes.c", "0 (deleted) votes.c:17"},
+		{"a deleted function", "sed -i 12d votes.c", "0 (deleted) votes.c:12"},
 		{"a deleted file", "touch a.c; git add a.c; git commit -qm a; rm a.c", "0 unknown a.c"},
 		{"a comment", "sed -i 's/It counts/It votes/' votes.c", "0"},
 		{"a later line of a statement", "sed -i 's/ 4)/ 6)/' votes.c", "1 votes.c:7"},

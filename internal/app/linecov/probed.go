@@ -40,13 +40,13 @@ func (b *Base) Probe(ctx context.Context, set *probes.Set) (*Probed, error) {
 	if err != nil {
 		return nil, err
 	}
-	changes, err := b.Changes(ctx, table.Profile, info.ModTime())
+	c, err := b.compare(ctx, table.Profile, info.ModTime())
 	if err != nil {
 		return nil, err
 	}
-	p := &Probed{set, *changes, map[place][]uint64{}}
+	p := &Probed{set, c.Changes, map[place][]uint64{}}
 	var lines []probes.Line
-	for _, gap := range changes.Gaps {
+	for _, gap := range c.aims.Gaps {
 		f := table.Profile[filepath.Join(b.Root, gap.File)]
 		var function probes.Line
 		for _, n := range gap.Lines {

@@ -21,9 +21,18 @@ var (
 	opensBlock = lazyre.New(`[{}:]\s*(?:$|//|/\*)`)
 )
 
-// changedLines reads a diff without context. It returns the lines with counters that stand for its code, and the first line of each hunk
-// for which there is none.
-func (s source) changedLines(diff string) (counted, uncounted []int) {
+// edits are the changes to one file, as line numbers in ascending order.
+type edits struct {
+	// counted has the lines with counters that stand for the new code, and uncounted the first line of each hunk for which there is none.
+	counted, uncounted []int
+	// deleted has the first line of each hunk that removes more code than it adds. No counter can say whether an input would have met that code.
+	deleted []int
+	// besideDeleted has the nearest statement of each hunk that only removes code.
+	besideDeleted []int
+}
+
+// changedLines reads a diff without context.
+func (s source) changedLines(diff string) (e edits) {
 	for _, m := range hunk.FindAllStringSubmatch(diff, -1) {
 		first, _ := strconv.Atoi(m[1]) // it is all digits
 		length, err := strconv.Atoi(m[2])
@@ -40,17 +49,35 @@ func (s source) changedLines(diff string) (counted, uncounted []int) {
 				found = append(found, s.inPlaceOf(n, indent(s.text[n])))
 			}
 		}
-		for deleted := range strings.Lines(m[3]) {
-			if deleted = deleted[1:]; found == nil && !noCode.MatchString(deleted) {
-				found = append(found, s.inPlaceOf(first, indent(deleted)))
-			}
+		removed := removedCode(m[3])
+		if len(removed) > len(found) {
+			e.deleted = append(e.deleted, first)
+		}
+		if found == nil && removed != nil {
+			e.besideDeleted = append(e.besideDeleted, s.inPlaceOf(first, indent(removed[0])))
 		}
 		if found != nil && slices.Max(found) == 0 {
-			uncounted = append(uncounted, first)
+			e.uncounted = append(e.uncounted, first)
 		}
-		counted = append(counted, found...)
+		e.counted = append(e.counted, found...)
 	}
-	return slices.Compact(slices.Sorted(slices.Values(slices.DeleteFunc(counted, func(n int) bool { return n == 0 })))), uncounted
+	e.counted, e.besideDeleted = ascending(e.counted), ascending(e.besideDeleted)
+	return e
+}
+
+// removedCode returns the lines with code among those that a hunk removes, without their minus signs.
+func removedCode(lines string) (code []string) {
+	for line := range strings.Lines(lines) {
+		if !noCode.MatchString(line[1:]) {
+			code = append(code, line[1:])
+		}
+	}
+	return code
+}
+
+// ascending returns each line number once, and leaves out zero.
+func ascending(lines []int) []int {
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(lines))), func(n int) bool { return n == 0 })
 }
 
 // inPlaceOf returns the line whose counter stands for code just before line at: the next statement of its block, else the previous one, else
