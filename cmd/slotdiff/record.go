@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	"github.com/slotdiff/slotdiff/internal/app/selection"
 	"github.com/slotdiff/slotdiff/internal/app/servers"
+	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -72,7 +73,7 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 				return err
 			}
 			if job.Redis = chosen.Driver; answers != "" {
-				return job.SaveAnswers(ctx, list, answers)
+				return job.SaveAnswers(ctx, vocabulary.Extend(ctx, job.Redis, job.Redis, list), answers)
 			}
 			if err := job.Rewrite(ctx, list); err != nil {
 				return exit.Undecided(err)

@@ -28,6 +28,8 @@ func (s *Set) Recording(c *scenario.Case) *panel.Recording {
 	for i, st := range c.StepList() {
 		if a, differs := e.answers[i+1]; differs {
 			r.Answers[i+1] = apply(st.Original(), a)
+		} else if row := e.rowFor(st); row != nil && st.Added {
+			r.Answers[i+1] = row.answer
 		}
 	}
 	return r

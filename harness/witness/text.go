@@ -28,6 +28,13 @@ import (
 //	end 9 varies two of its nodes do not agree
 //	case bus/pong 0123456789ab without crash of a
 //
+// A sheet of the matrix may have rows from the server's own tables. Each has its calls, and then its whole answer:
+//
+//	row DELIFEQ
+//	| options=1 type=string writes
+//	| DELIFEQ @k x
+//		* :0
+//
 // After its first line, a case has "conf native" if it was recorded with that header, and "conf both" if it gave the same answers without.
 
 const (
@@ -36,6 +43,8 @@ const (
 	endWord     = "end "
 	caseWord    = "case "
 	stepWord    = "step "
+	rowWord     = "row "
+	inputMark   = "| "
 	withoutWord = " without "
 	nativeLine  = "conf native"
 	bothLine    = "conf both"
@@ -91,6 +100,15 @@ func (e *entry) format(name, conf string) string {
 			b.WriteString(l + "\n")
 		}
 	}
+	for _, r := range e.rows {
+		b.WriteString(rowWord + r.name + "\n")
+		for _, l := range r.input {
+			b.WriteString(inputMark + l + "\n")
+		}
+		for _, l := range r.answer {
+			b.WriteString("\t" + l + "\n")
+		}
+	}
 	if e.end.Step != 0 {
 		fmt.Fprintf(&b, "%s%d %s %s\n", endWord, e.end.Step, e.end.Kind, e.end.Reason)
 	}
@@ -132,6 +150,7 @@ func (s *Set) parse(src string) error {
 	var (
 		e    *entry
 		step int
+		row  *addedRow
 		// name and conf are those of e, which is stored once it is complete.
 		name, conf string
 	)
@@ -174,7 +193,7 @@ func (s *Set) parse(src string) error {
 				return fail("want a case and its digest")
 			}
 			store()
-			e, step = &entry{digest: head[space+1:], without: without, answers: map[int][]string{}}, 0
+			e, step, row = &entry{digest: head[space+1:], without: without, answers: map[int][]string{}}, 0, nil
 			name, conf = head[:space], ""
 		case e != nil && slices.Contains([]string{nativeLine, bothLine}, strings.TrimRight(line, " \t")):
 			conf = strings.TrimSpace(line)
@@ -183,8 +202,17 @@ func (s *Set) parse(src string) error {
 			if err != nil || n < 1 {
 				return fail("want the number of a step")
 			}
-			step = n
+			step, row = n, nil
 			e.answers[step] = nil
+		case strings.HasPrefix(line, rowWord) && e != nil:
+			step, row = 0, &addedRow{name: strings.TrimSpace(line[len(rowWord):])}
+			e.rows = append(e.rows, row)
+		case row != nil && row.answer == nil && strings.HasPrefix(line, inputMark):
+			row.input = append(row.input, strings.TrimSpace(line[len(inputMark):]))
+		case row != nil && line[0] == '\t':
+			if err := row.addAnswer(strings.TrimRight(line[1:], " \t")); err != nil {
+				return fail(err.Error())
+			}
 		case step > 0 && (line[0] == '\t' || unchanged.MatchString(line)):
 			e.answers[step] = append(e.answers[step], strings.TrimRight(line, " \t"))
 		default:

@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -52,6 +53,7 @@ type entry struct {
 	without string // why the case has no answers; empty if it has them
 	end     panel.End
 	answers map[int][]string // those that differ, by the step's number from 1, as edits of the recorded ones
+	rows    []*addedRow      // those that the server has added, in their order
 }
 
 // New returns an empty set of a server's answers.
@@ -103,7 +105,11 @@ func Of(id oracle.Identity) (*Set, error) {
 func (s *Set) Put(c *scenario.Case, answers map[int][]string, without string) (differ int) {
 	e := &entry{digest: digest(c), without: without, answers: map[int][]string{}}
 	for i, st := range c.StepList() {
-		if a, ran := answers[st.Line]; ran && without == "" && !slices.Equal(a, st.Expect) {
+		switch a, ran := answers[st.Line]; {
+		case !ran || without != "":
+		case st.Added:
+			e.rows = append(e.rows, &addedRow{matrix.NameOf(st), st.Input, a})
+		case !slices.Equal(a, st.Expect):
 			e.answers[i+1] = edits(st.Expect, a)
 		}
 	}
@@ -126,6 +132,7 @@ func (s *Set) Truncate(c *scenario.Case, end panel.End) {
 	if e := s.cases[key(c)]; end.Step != 0 && e.end.Covers(end.Step) {
 		e.end = end
 		maps.DeleteFunc(e.answers, func(step int, _ []string) bool { return step >= end.Step })
+		e.rows = e.rows[:min(len(e.rows), max(0, end.Step-1-ownSteps(c)))]
 	}
 }
 
@@ -140,8 +147,8 @@ func (s *Set) MarkVarying(c *scenario.Case) *scenario.Case {
 	return out
 }
 
-// Lay returns a copy of the case with the set's answers as its expected blocks. If the set lacks the case, or has another version of it,
-// Unrecorded says so. Such a case still runs with a live server, unless that server is known to vary in it.
+// Lay returns a copy of the case with the set's answers as its expected blocks, and with the rows that the server has added. If the set lacks the case, or has
+// another version of it, Unrecorded says so. Such a case still runs with a live server, unless that server is known to vary in it.
 func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	recorded, server := oracle.ParseShort(c.Header.Recorded), oracle.ParseShort(s.Server)
@@ -173,6 +180,7 @@ func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 				st.Replaced, st.Expect = append([]string{}, st.Expect...), apply(st.Expect, a)
 			}
 		}
+		out = e.withRows(out)
 	}
 	return out
 }

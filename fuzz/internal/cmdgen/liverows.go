@@ -11,8 +11,8 @@ import (
 // maxNewCalls limits the calls of such a row.
 const maxNewCalls = 300
 
-// NewRow returns the calls of a command with keys that the recorded row does not have, or nil if there are none. Nobody has checked what
-// varies in their replies, so only errors and types are compared.
+// NewRow returns the calls of a command with keys that the recorded row does not have, or nil if there are none. Their values are compared,
+// unless the table says that they vary. Any other variation shows in the reference's own runs.
 func (c *Command) NewRow() *matrix.Row {
 	recorded := LoadCatalog().ByName[c.Name]
 	if !c.Keyed || slices.Contains(c.Flags, "module") && recorded != nil {
@@ -38,7 +38,10 @@ func (c *Command) NewRow() *matrix.Row {
 	if r.Options == 0 || r.MostKeys() == 0 {
 		return nil
 	}
-	r.Calls, r.Options, r.Traits = r.Calls[:min(maxNewCalls, len(r.Calls))], min(maxNewCalls, r.Options), r.Traits|matrix.Varies
+	if recorded == nil && slices.Contains(c.Tips, "nondeterministic_output_order") { // no mask sorts its reply
+		r.Traits |= matrix.Varies
+	}
+	r.Calls, r.Options = r.Calls[:min(maxNewCalls, len(r.Calls))], min(maxNewCalls, r.Options)
 	return r
 }
 

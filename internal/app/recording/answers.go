@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 )
 
@@ -55,14 +56,43 @@ func (j *Job) withOldSetUps(set *witness.Set, files []*scenario.Case) []*scenari
 	return files
 }
 
-// record runs the cases on two instances.
+// record runs the cases on two instances. If those disagree in a row that the server has added, the sheet is recorded again with only the types of
+// that row's replies, so that the later rows are kept.
 func (j *Job) record(ctx context.Context, set *witness.Set, files []*scenario.Case) error {
-	marked := make([]*scenario.Case, len(files))
-	for i, c := range files {
-		marked[i] = set.MarkVarying(c)
+	for len(files) > 0 {
+		marked := make([]*scenario.Case, len(files))
+		for i, c := range files {
+			marked[i] = set.MarkVarying(c)
+		}
+		var again []*scenario.Case
+		err := runner.RecordUpTo(ctx, marked, runner.Config{Oracle: j.Redis, Seed: j.Seed}, j.parallel(), func(i int, answers map[int][]string, end panel.End) {
+			if end.Kind == panel.Varies && keepOnlyTypes(files[i], end.Step) {
+				again = append(again, files[i])
+			} else {
+				set.PutUpTo(files[i], answers, end)
+			}
+		})
+		if err != nil {
+			return err
+		}
+		files = again
 	}
-	return runner.RecordUpTo(ctx, marked, runner.Config{Oracle: j.Redis, Seed: j.Seed}, j.parallel(),
-		func(i int, answers map[int][]string, end panel.End) { set.PutUpTo(files[i], answers, end) })
+	return nil
+}
+
+// keepOnlyTypes gives the step with a number the trait [matrix.Varies], if it is an added row of a command that lacks it, and reports whether it did.
+func keepOnlyTypes(c *scenario.Case, number int) bool {
+	steps := c.StepList()
+	if number < 1 || number > len(steps) || !steps[number-1].Added || steps[number-1].Input == nil {
+		return false
+	}
+	r, err := matrix.RowOf(steps[number-1])
+	if err != nil || r.Held != "" || r.Has(matrix.Varies) {
+		return false
+	}
+	r.Traits |= matrix.Varies
+	steps[number-1].Input = r.Lines()
+	return true
 }
 
 // verify runs the server against its new answers, as a target would be. Two runs have already agreed. A wait that ran out during the

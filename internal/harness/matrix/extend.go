@@ -11,7 +11,7 @@ import (
 const model = "MGET"
 
 // Extend returns a sheet that ends in a row with those of the rows added that fit its last columns. They have no expected blocks, except
-// that a [Specified] row must be refused as the model is.
+// that a [Specified] row must be refused as the model is. A row is not added twice, as it would be after recorded answers have brought it.
 func Extend(sheet *scenario.Case, rows []*Row) *scenario.Case {
 	s := SheetOf(sheet)
 	last := s.steps[len(s.steps)-1]
@@ -22,7 +22,7 @@ func Extend(sheet *scenario.Case, rows []*Row) *scenario.Case {
 	section, line := scenario.Section{Title: "from the tables of the live servers"}, last.Line+len(last.Input)+len(last.Expect)+5
 	for _, r := range rows {
 		cells := Cells(r, columns, 0)
-		if cells == nil || r.Has(directive) != lastCells[0].Row.Has(directive) {
+		if cells == nil || r.Has(directive) != lastCells[0].Row.Has(directive) || s.hasAdded(r.Name) {
 			continue
 		}
 		st := scenario.Step{Line: line, Actor: last.Actor, Words: scenario.Words(strings.Fields(RowVerb + " " + r.Name)...), Added: true}
@@ -42,6 +42,10 @@ func Extend(sheet *scenario.Case, rows []*Row) *scenario.Case {
 	out := *sheet
 	out.Sections = append(slices.Clip(sheet.Sections), section)
 	return &out
+}
+
+func (s *Sheet) hasAdded(name string) bool {
+	return slices.ContainsFunc(s.steps, func(st *scenario.Step) bool { return st.Added && NameOf(st) == name })
 }
 
 // refusals returns the block in which cells of the last columns are answered as the model is. It is nil unless that is redirected, or

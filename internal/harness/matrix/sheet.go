@@ -39,7 +39,10 @@ func arguments(st *scenario.Step) []string {
 }
 
 // RowOf returns the row that a step names.
-func RowOf(st *scenario.Step) (*Row, error) { return Find(strings.Join(arguments(st), " "), st.Input) }
+func RowOf(st *scenario.Step) (*Row, error) { return Find(NameOf(st), st.Input) }
+
+// NameOf returns the name of the row that a step sends.
+func NameOf(st *scenario.Step) string { return strings.Join(arguments(st), " ") }
 
 // ColumnsOf returns the columns that a step names.
 func ColumnsOf(st *scenario.Step) ([]*Column, error) { return ParseColumns(arguments(st)) }

@@ -1,0 +1,60 @@
+package witness
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+)
+
+// This file keeps the rows that a server has added to a sheet of the matrix from its own tables. No case has their calls, so the set stores them.
+
+// addedRow is such a row with the server's answer.
+type addedRow struct {
+	// name and input are those of its step.
+	name          string
+	input, answer []string
+}
+
+// addAnswer appends a line of the answer. The first line ends the input, which must then be a valid row.
+func (r *addedRow) addAnswer(line string) (err error) {
+	if r.answer == nil {
+		_, err = matrix.Find(r.name, r.input)
+	}
+	r.answer = append(r.answer, line)
+	return err
+}
+
+// rowFor returns the stored form of an added step, or nil.
+func (e *entry) rowFor(st *scenario.Step) *addedRow {
+	at := slices.IndexFunc(e.rows, func(r *addedRow) bool { return r.name == matrix.NameOf(st) && slices.Equal(r.input, st.Input) })
+	if at < 0 {
+		return nil
+	}
+	return e.rows[at]
+}
+
+// withRows returns a case with the rows of an entry and their answers. It changes the steps of c.
+func (e *entry) withRows(c *scenario.Case) *scenario.Case {
+	if len(e.rows) == 0 {
+		return c
+	}
+	var rows []*matrix.Row
+	for _, stored := range e.rows {
+		if r, err := matrix.Find(stored.name, stored.input); err == nil && stored.answer != nil {
+			rows = append(rows, r)
+		}
+	}
+	c = matrix.Extend(c, rows)
+	for _, st := range c.StepList() {
+		if r := e.rowFor(st); r != nil && st.Added {
+			st.Expect = r.answer
+		}
+	}
+	return c
+}
+
+// ownSteps counts the steps that a case has in its file. The added ones follow them.
+func ownSteps(c *scenario.Case) int {
+	return len(slices.DeleteFunc(slices.Clone(c.StepList()), func(st *scenario.Step) bool { return st.Added }))
+}
