@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/commands"
 	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/reporting"
+	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 )
 
 func fuzzCommandsCommand() *fuzzer {
@@ -41,12 +42,14 @@ neither is fuzzed as one node that owns every slot.`,
 			Name:     "commands",
 			Features: commands.Features,
 			Adjust:   func(env campaign.Env, opts *campaign.Options) { opts.Concurrency = env.Parallel },
-			Engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
+			Engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
 				opts.Oracle, opts.Target, opts.Corpus, opts.Bugs = env.Oracle, env.Target, env.Corpus, env.Bugs
 				opts.Probed, opts.Baseline, opts.OnlyNew = env.Probed(), env.Baseline, env.OnlyNew
 				opts.SendKnownBugs = env.SendsKnownBugs()
 				opts.Progress = reporting.Lines(os.Stderr)
-				return commands.NewParallel(opts, env.Parallel), nil
+				engine := commands.NewParallel(opts, env.Parallel)
+				vocabulary.AddToStreams(ctx, engine.(vocabulary.Learner), env.Oracle)
+				return engine, nil
 			},
 		},
 	})

@@ -17,8 +17,8 @@ type coverage struct {
 	queue [cmdgen.Conns][]*cmdgen.Command // what each connection has queued in its transaction
 }
 
-func newCoverage() *coverage {
-	return &coverage{cat: cmdgen.LoadCatalog(), kinds: newClasses(), seen: map[uint32]bool{}}
+func newCoverage(cat *cmdgen.Catalog) *coverage {
+	return &coverage{cat: cat, kinds: newClasses(), seen: map[uint32]bool{}}
 }
 
 // record adds a reply and reports whether its pair is new.
@@ -90,8 +90,8 @@ func (t *coverage) queued(conn int, id uint16, frame []byte) {
 // AllTokens implements [campaign.Total]. It lists every command, every kind of redirect, and every Redis bug that is checked for.
 func (e *Engine) AllTokens() []string {
 	var out []string
-	for i := range cmdgen.LoadCatalog().All {
-		out = append(out, "command:"+cmdgen.LoadCatalog().All[i].LowerName())
+	for i := range e.catalog.All {
+		out = append(out, "command:"+e.catalog.All[i].LowerName())
 	}
 	for _, r := range routes {
 		out = append(out, r[1])

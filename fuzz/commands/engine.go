@@ -46,7 +46,7 @@ type Options struct {
 	// Commands is the number of commands in an episode. Zero means DefaultCommands.
 	Commands int
 	// Only names the commands to run, or their groups in COMMAND DOCS ("stream"). Of the others, only the routing is compared.
-	// If it is nil, all commands run.
+	// If it is nil, all commands run. A name that streams would not execute is an error of the first episode.
 	Only []string
 	// Large makes one in every Large episodes use values, argument counts or replies around 2^16 or 2^20. Zero means none.
 	Large int
@@ -68,6 +68,8 @@ type Options struct {
 type Engine struct {
 	opts Options
 	bed  *testbed
+	// catalog has the recorded commands, and any that the reference has gained. It does not change after the first episode has begun.
+	catalog *cmdgen.Catalog
 	// target is nil until the target has been probed, and does not change afterward.
 	target *cmdgen.Support
 	// missing holds the commands that the oracle has and the target lacks.
@@ -98,7 +100,7 @@ func New(opts Options) *Engine {
 		opts.Progress = func(string) {}
 	}
 	return &Engine{
-		opts: opts, bed: newTestbed(opts),
+		opts: opts, bed: newTestbed(opts), catalog: cmdgen.LoadCatalog(),
 		snippets: cmdgen.Snippets(opts.Corpus), reached: map[string]bool{}, notes: map[string]string{}, acceptedHits: map[string]uint64{},
 	}
 }

@@ -55,7 +55,7 @@ func (e *Engine) newEpisode(seed uint64) *episode {
 	if isFocused(seed) {
 		ep.gen.Focus()
 	}
-	ep.p = &session{bed: e.bed, coverage: newCoverage(), gen: ep.gen, lockstep: e.opts.Lockstep, pass: ep.pass}
+	ep.p = &session{bed: e.bed, coverage: newCoverage(e.catalog), gen: ep.gen, lockstep: e.opts.Lockstep, pass: ep.pass}
 	return ep
 }
 

@@ -224,7 +224,7 @@ func TestBothSidesFailAQuery(t *testing.T) {
 	d := oracletest.Redis(t)
 	e := unprobedEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
 	episodes(t, e, 1)
-	p := &session{bed: e.bed, coverage: newCoverage()}
+	p := &session{bed: e.bed, coverage: newCoverage(e.catalog)}
 	if differs, _, err := p.ask(t.Context(), [][]string{{"QUIT"}, {"DBSIZE"}}); differs != nil || !errors.Is(err, errBothSilent) {
 		t.Errorf("got %+v, %v", differs, err)
 	}

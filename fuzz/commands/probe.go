@@ -27,7 +27,7 @@ func (e *Engine) prepare(ctx context.Context) error {
 	if e.target != nil {
 		return nil
 	}
-	sup := cmdgen.NewSupport()
+	sup := cmdgen.SupportOf(e.catalog)
 	sup.Reference = bugs.Detect(e.opts.Oracle.Identity())
 	if e.opts.SendKnownBugs {
 		sup.Reference = sup.Reference.Naming()
@@ -57,6 +57,9 @@ func (e *Engine) prepare(ctx context.Context) error {
 		}
 	}
 	if err := e.probeExecution(ctx, t); err != nil {
+		return err
+	}
+	if err := e.checkOnly(); err != nil {
 		return err
 	}
 	differing, err := e.probeWrites(ctx, t)
@@ -117,7 +120,7 @@ var needPuppets = []string{"cluster|nodes", "cluster|info", "cluster|slots", "cl
 // probeCommands finds the commands that either side lacks. If the target has no command table, or its table omits a
 // command, a harmless call decides, where there is one.
 func (e *Engine) probeCommands(ctx context.Context, t *cmdgen.Topology) error {
-	sup, cat := e.bed.support, cmdgen.LoadCatalog()
+	sup, cat := e.bed.support, e.catalog
 	tables, err := e.commandTables(ctx, t)
 	if err != nil {
 		return err
@@ -152,7 +155,7 @@ func (e *Engine) probeCommands(ctx context.Context, t *cmdgen.Topology) error {
 // commandTables returns what COMMAND INFO says on each side about every command of the catalog. A table is nil if the reply has
 // another shape.
 func (e *Engine) commandTables(ctx context.Context, t *cmdgen.Topology) (tables [2][]resp.Value, err error) {
-	cat := cmdgen.LoadCatalog()
+	cat := e.catalog
 	query := []string{"COMMAND", "INFO"}
 	for i := range cat.All {
 		query = append(query, cat.All[i].LowerName())
@@ -196,8 +199,8 @@ func (e *Engine) probeCommand(ctx context.Context, t *cmdgen.Topology, c *cmdgen
 
 // probeExecution finds the commands that the target lists and routes, but does not execute. They are missing commands too.
 func (e *Engine) probeExecution(ctx context.Context, t *cmdgen.Topology) error {
-	sup, g := e.bed.support, cmdgen.NewGenerator(0, t, nodeIDs(), nil, 1)
-	cat := cmdgen.LoadCatalog()
+	sup, g := e.bed.support, cmdgen.NewGenerator(0, t, nodeIDs(), cmdgen.SupportOf(e.catalog), 1)
+	cat := e.catalog
 	for i := range cat.All {
 		c := &cat.All[i]
 		sup.Skipped[i] = sup.Skipped[i] || c.Handling.Reason != ""

@@ -20,7 +20,7 @@ const timeForWrites = time.Minute
 // different data on the target, so every stream would end there. Such a command becomes a candidate, and streams leave it out. differing counts
 // them.
 func (e *Engine) probeWrites(ctx context.Context, t *cmdgen.Topology) (differing int, err error) {
-	sup, cat := e.bed.support, cmdgen.LoadCatalog()
+	sup, cat := e.bed.support, e.catalog
 	g := cmdgen.NewGenerator(0, t, nodeIDs(), sup, 1)
 	home := &t.Groups[cmdgen.PlaceOwned][0]
 	data, err := e.probeData(ctx, t, home)
@@ -100,7 +100,7 @@ func (e *Engine) probeData(ctx context.Context, t *cmdgen.Topology, home *cmdgen
 	} {
 		write := cmdgen.Op{Argv: bytes.Fields([]byte(words))}
 		write.Argv[1] = home.Keys[f][0]
-		for id := cmdgen.LoadCatalog().Lookup(write.Argv).ID; !sup.Skipped[id]; {
+		for id := e.catalog.Lookup(write.Argv).ID; !sup.Skipped[id]; {
 			d, err := e.trial(ctx, t, []cmdgen.Op{write})
 			if err != nil {
 				return nil, err
@@ -124,7 +124,7 @@ func (e *Engine) probeData(ctx context.Context, t *cmdgen.Topology, home *cmdgen
 
 // trial runs ops and returns the first difference that leaves different data or connections behind, or nil.
 func (e *Engine) trial(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op) (*difference, error) {
-	p := &session{bed: e.bed, coverage: newCoverage(), pass: func(d *difference) bool { return d.harmless }}
+	p := &session{bed: e.bed, coverage: newCoverage(e.catalog), pass: func(d *difference) bool { return d.harmless }}
 	d, err := e.execute(ctx, p, t, ops)
 	if d == nil && err == nil && !p.tainted {
 		if d, err = p.counts(ctx); d == nil && err == nil {

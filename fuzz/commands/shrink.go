@@ -200,7 +200,7 @@ func related(ops []cmdgen.Op) []cmdgen.Op {
 
 // replay runs ops on empty nodes and returns the difference that they show. Its command is an index into ops.
 func (e *Engine) replay(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, want *difference) (*difference, error) {
-	p := &session{bed: e.bed, coverage: newCoverage()}
+	p := &session{bed: e.bed, coverage: newCoverage(e.catalog)}
 	if want.what != "" {
 		p.pass = func(d *difference) bool { // other differences must not hide the wanted one
 			d.adoptName(want)

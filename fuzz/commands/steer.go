@@ -55,7 +55,7 @@ func (s *steering) crashed(cause string, sup *cmdgen.Support, sent []*cmdgen.Win
 	executed := map[uint16]bool{}
 	for _, w := range sent {
 		for _, id := range w.IDs {
-			if c := cmdgen.LoadCatalog().ByID(id); c != nil && c.Name != "set" && !sup.Skipped[id] { // every stream needs SET
+			if c := sup.Catalog.ByID(id); c != nil && c.Name != "set" && !sup.Skipped[id] { // every stream needs SET
 				executed[id] = true
 			}
 		}

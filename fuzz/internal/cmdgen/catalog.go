@@ -118,6 +118,11 @@ func compile(in []commands.Arg, group string) []arg {
 // LowerName returns the name that error replies use: "config|get".
 func (c *Command) LowerName() string { return strings.ToLower(c.Name) }
 
+// IsCalled reports whether a name is that of the command or of its group.
+func (c *Command) IsCalled(name string) bool {
+	return strings.EqualFold(name, c.Name) || strings.EqualFold(name, c.group)
+}
+
 // MaskName returns the name that masks use: "CONFIG GET".
 func (c *Command) MaskName() string { return strings.ToUpper(strings.ReplaceAll(c.Name, "|", " ")) }
 

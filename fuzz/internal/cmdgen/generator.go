@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
@@ -92,12 +91,9 @@ func (g *Generator) Only(names []string) {
 	if len(names) == 0 {
 		return
 	}
-	wanted := func(c *Command) bool {
-		return slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, c.Name) || strings.EqualFold(n, c.group) })
-	}
 	g.run = []uint16{g.id("set")}
 	for i := range g.cat.All {
-		if c := &g.cat.All[i]; c.Handling.Run && g.runs(c.ID) && wanted(c) {
+		if c := &g.cat.All[i]; c.Handling.Run && g.runs(c.ID) && slices.ContainsFunc(names, c.IsCalled) {
 			g.run = append(g.run, c.ID)
 		}
 	}

@@ -18,31 +18,18 @@ var notInCases = []string{"flushall", "flushdb", "object|encoding"}
 // PairSupport returns what a stream for two builds may send: the commands and options that both builds list, as far as they leave the cluster's
 // set-up unchanged. A command or option of only one build would make all later replies differ, and the sheets report it.
 func PairSupport(builds [2]*Catalog, lacks feature.Set) *Support {
-	recorded := LoadCatalog()
-	cat := &Catalog{All: slices.Clone(recorded.All), ByName: map[string]*Command{}}
+	var shared []*Command
 	for _, name := range slices.Sorted(maps.Keys(builds[0].ByName)) {
-		if builds[1].ByName[name] == nil {
-			continue
-		}
-		live := narrower(builds[0].ByName[name].documented(), builds[1].ByName[name].documented())
-		kind := live.pairKind(live.Keyed)
-		ordinary := kind == KindKeyed || kind == KindKeyless
-		if !ordinary || live.Blocks || live.changesConnection() {
-			continue
-		}
-		if old := recorded.ByName[name]; old == nil && live.Handling.Run {
-			live.ID = uint16(len(cat.All))
-			cat.All = append(cat.All, *live)
-		} else if old != nil && hasNewOption(live, old) {
-			cat.All[old.ID].args = live.args
+		if builds[1].ByName[name] != nil {
+			shared = append(shared, narrower(builds[0].ByName[name].documented(), builds[1].ByName[name].documented()))
 		}
 	}
-	sup := supportOf(cat)
+	cat := recordedWith(shared)
+	sup := SupportOf(cat)
 	sup.Lacks, sup.ActiveExpiry = lacks&feature.Commands|feature.Admin, true
 	for i := range cat.All {
 		c := &cat.All[i]
 		name := c.LowerName()
-		cat.ByName[name] = c
 		sup.Skipped[i] = c.Handling.Reason != ""
 		switch {
 		case builds[0].ByName[name] == nil || builds[1].ByName[name] == nil:
@@ -65,11 +52,6 @@ func narrower(a, b *Command) *Command {
 		return b
 	}
 	return a
-}
-
-func hasNewOption(live, old *Command) bool {
-	known := tokensOf(old.args)
-	return slices.ContainsFunc(tokensOf(live.args), func(token string) bool { return !slices.Contains(known, token) })
 }
 
 // TopologyOf returns a topology whose keys have the given hash tags, and seldom one more. It assumes that every slot is served, so a stream has no

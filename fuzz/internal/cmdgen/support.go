@@ -33,9 +33,10 @@ type Support struct {
 }
 
 // NewSupport returns the support of a target that has every command.
-func NewSupport() *Support { return supportOf(LoadCatalog()) }
+func NewSupport() *Support { return SupportOf(LoadCatalog()) }
 
-func supportOf(cat *Catalog) *Support {
+// SupportOf returns the support of a target that has every command of a catalog.
+func SupportOf(cat *Catalog) *Support {
 	n := len(cat.All)
 	return &Support{
 		Catalog: cat, Absent: make([]bool, n), Skipped: make([]bool, n), Forbidden: make([][]string, n), Unread: make([]bool, n),

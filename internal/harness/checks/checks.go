@@ -41,6 +41,8 @@ const (
 	ShortWaits
 	// AllInvariants goes on to the next invariant of a node after one that is known to be broken.
 	AllInvariants
+	// NewCommands are the commands and options of the reference that Redis 8.6 lacks, in fuzz commands.
+	NewCommands
 )
 
 // OfTwoBuilds are the checks that only two builds get.
@@ -56,7 +58,7 @@ var added = []Set{
 	6: UsedState,
 	7: SwarmAnswers,
 	8: Packets | Storms | ShortWaits,
-	9: PacketMatrix | AllInvariants,
+	9: PacketMatrix | AllInvariants | NewCommands,
 }
 
 // After returns the checks that came after a format.

@@ -1,0 +1,19 @@
+package vocabulary
+
+import (
+	"context"
+
+	"github.com/slotdiff/slotdiff/fuzz/calls"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Learner is the engine of fuzz commands.
+type Learner interface{ Learn(reference calls.Catalog) }
+
+// AddToStreams gives an engine the commands that the reference lists, if it lists any. The target is not asked, because what it says must not
+// reduce what is compared.
+func AddToStreams(ctx context.Context, e Learner, reference oracle.Driver) {
+	if t := ask(ctx, reference, withCatalog); t.commands.err == nil {
+		e.Learn(t.catalog)
+	}
+}
