@@ -188,6 +188,6 @@ master/c1 do EVAL "redis.call('SET', KEYS[1], string.rep('x', 1 + redis.call('TI
 master/c1 do STRLEN {b}k
 `)
 	const replay = "fuzz swarm --new --replay a.trace --execs 1 --out results --oracle cmd:./old --target cmd:./"
-	mustRun(replay+"old", outcome.ExitOK, "nothing is new")
+	mustRun(replay+"old", outcome.ExitOK, "nothing was found")
 	mustRun(replay+"new", outcome.ExitDifferent, "STRLEN: :1, not :0")
 }

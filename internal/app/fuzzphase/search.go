@@ -137,8 +137,9 @@ func (p *phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
 	if sum.Unexamined > 0 {
 		p.leaveOut("fuzz " + p.name + " has left out " + sum.DescribeUnexamined() + ".")
 	}
-	for _, phrase := range sum.Untested {
-		p.leaveOut(fmt.Sprintf("fuzz %s has left out %s. See %s.", p.name, phrase, evidence.CaseFolder(p.prefix()+"episodes", runner.Strict)))
+	for _, phrase := range sum.Untested { // a phrase may be long, so only the result shows it
+		folder := evidence.CaseFolder(p.prefix()+"episodes", runner.Strict)
+		p.result.LeftOut = append(p.result.LeftOut, fmt.Sprintf("fuzz %s has left out %s. See %s.", p.name, phrase, folder))
 	}
 	for _, c := range sum.Coverage {
 		if c.Class == "pair" && c.Total > 0 {

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
 // The commit lacks the lines that end with "new", and has the one that begins with "//old". The program does what would kill a process with
@@ -51,9 +52,9 @@ int main(int argc, char **argv) {
     }
     wait(NULL);
     if (argc > 1) {
-//old        puts("deleted");
-        dprintf(1, "%s\n", argv[1]);
+        dprintf(1, "%s\n", argv[1]); // new
     }
+//old    puts("deleted");
     return trapped != SIGTRAP;
 }
 `,
@@ -115,7 +116,8 @@ func TestProbes(t *testing.T) {
 		}
 		expect := func(gaps ...evidence.Gap) {
 			t.Helper()
-			want := &evidence.Changes{Since: base.Commit, Lines: 5, Gaps: gaps, Uncounted: []evidence.Gap{{File: "main.c", Lines: []int{7}}}}
+			uncounted := []evidence.Gap{{File: "main.c", Lines: []int{7}}, {File: "main.c", Function: overview.Deleted, Lines: []int{32}}}
+			want := &evidence.Changes{Since: base.Commit, Lines: 5, Gaps: gaps, Uncounted: uncounted}
 			if diff := cmp.Diff(want, probed.Coverage().Changes); diff != "" {
 				t.Errorf("%s: %s", flags, diff)
 			}
@@ -124,8 +126,9 @@ func TestProbes(t *testing.T) {
 		run(set.Inert().Env(t.Context(), os.Environ()), "./program word") // the reference's lines do not count
 		expect(negative, evidence.Gap{File: "main.c", Function: "main", Lines: []int{30}})
 
-		// The changed lines of each function come before its first line: helper has 0 to 2, work 3 and 4, and main 5 to 7. 7 is not watched.
-		if lines := set.Lines(); len(lines) != 8 || !slices.Equal(lines[2].LeadsTo, []int{0, 1}) {
+		// The changed lines of each function come before its first line: helper has 0 to 2, work 3 and 4, and main 5 to 8.
+		// 7 is the statement after the deleted one. Neither it nor 8 is watched.
+		if lines := set.Lines(); len(lines) != 9 || !slices.Equal(lines[2].LeadsTo, []int{0, 1}) {
 			t.Fatalf("%s: lines %v", flags, lines)
 		}
 		ctx, watch, err := set.Watch(t.Context(), []int{0, 1, 2, 3, 4, 5, 6})

@@ -14,38 +14,21 @@ import (
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/app/recording"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
-
-const sheet = `node a
-----
-ok
-
-a CLUSTER ADDSLOTSRANGE 0 16383
-----
-+OK
-
-wait a
-CLUSTER INFO | cluster_state
-----
-cluster_state:ok
-
-a columns A=own
-----
-ok
-
-a row GET
-----
-`
 
 // A row that varies comes first, so that it would end the recording before the new command.
 func TestAnswersKeepTheRowsOfTheServer(t *testing.T) {
 	t.Parallel()
 	valkey, dir := oracletest.Server(t, "valkey", "9"), t.TempDir()
-	c := casetest.Parse(t, "matrix/x.case", sheet)
-	c.Loose = false
+	sheets, _, err := catalog.Select([]string{"matrix/own_slot"}, scenario.MixesListed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := sheets[0].Clone()
+	c.Keep(func(_ int, st *scenario.Step) bool { return !matrix.IsRow(st) || matrix.NameOf(st) == "GET" })
 	clock := &matrix.Row{Name: "EVAL", Options: 1, Type: "string", Calls: [][]string{{"EVAL", "return redis.call('TIME')[2]", "1", matrix.Key}}}
 	extended := vocabulary.Extend(t.Context(), valkey, valkey, []*scenario.Case{matrix.Extend(c, []*matrix.Row{clock})})
 	job := recording.Job{Options: recording.Options{Redis: valkey, Times: 3}, Out: io.Discard}
@@ -60,7 +43,7 @@ func TestAnswersKeepTheRowsOfTheServer(t *testing.T) {
 	steps := laid.StepList()
 	at := slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Added && matrix.NameOf(st) == "DELIFEQ" })
 	if at < 0 || laid.Unrecorded != "" {
-		t.Fatalf("%s\n%s", laid.Unrecorded, scenario.Format(laid))
+		t.Fatalf("DELIFEQ is step %d; %s", at, laid.Unrecorded)
 	}
 	run := func() verdict.Verdict {
 		return runner.Run(t.Context(), laid, runner.Config{Target: valkey, Mode: runner.Strict, TrustRecording: true}).Verdict
