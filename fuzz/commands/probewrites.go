@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -18,7 +19,7 @@ const timeForWrites = time.Minute
 
 // probeWrites runs every write command on both sides, with a key of each type to work on. Nothing can be compared after a command that leaves
 // different data on the target, so every stream would end there. Such a command becomes a candidate, and streams leave it out. differing counts
-// them.
+// them. A command that [Options].Only names is not probed, because streams must send it.
 func (e *Engine) probeWrites(ctx context.Context, t *cmdgen.Topology) (differing int, err error) {
 	sup, cat := e.bed.support, e.catalog
 	g := cmdgen.NewGenerator(0, t, nodeIDs(), sup, 1)
@@ -33,7 +34,8 @@ func (e *Engine) probeWrites(ctx context.Context, t *cmdgen.Topology) (differing
 	for i := range cat.All {
 		c := &cat.All[i]
 		plainWrite := c.Write && c.Handling.Run && !c.Blocks
-		if !plainWrite || sup.Skipped[i] {
+		isAskedFor := slices.ContainsFunc(e.opts.Only, func(name string) bool { return strings.EqualFold(name, c.Name) })
+		if !plainWrite || sup.Skipped[i] || isAskedFor {
 			continue
 		}
 		var tries [][]cmdgen.Op

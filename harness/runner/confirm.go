@@ -29,6 +29,9 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 	trial.Sends = func(line int) bool {
 		return slices.ContainsFunc(Read(c), func(st *Reading) bool { return st.Step.Line == line && verb.Has[*Command](st) })
 	}
+	trial.FromTables = func(line int) bool {
+		return slices.ContainsFunc(c.StepList(), func(st *scenario.Step) bool { return st.Line == line && st.Added })
+	}
 	if cfg.Oracle == nil || cfg.Target == nil || cfg.Explore {
 		return
 	}

@@ -33,6 +33,9 @@ type Case struct {
 	// Awaits reports whether the step on a line repeats a query until it gets the expected answer, and Sends whether it is a command
 	// with its reply. Both may be nil.
 	Awaits, Sends func(line int) bool
+	// FromTables reports whether the step on a line is a row that a live server has added to a sheet. No recording shows that such a row is stable,
+	// and no other step depends on it. It may be nil.
+	FromTables func(line int) bool
 	// Pair is nil unless the sides are two builds. Every step that did not pass then gets a ruling.
 	Pair *Pair
 	// Confirmed reports whether another case has confirmed the cause with a key. It may be nil.

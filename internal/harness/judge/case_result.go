@@ -97,7 +97,7 @@ func (c *Case) reviseVerdicts(res *verdict.Result) *verdict.Result {
 		if c.Pair != nil && res.NotRun {
 			res.NotRun, res.Unreached = false, outcome.ReferenceStops
 		}
-		if (st.Line == 0 || c.Pair != nil) && st.Outcome == outcome.Varies { // the step has kept no other step from being compared
+		if (st.Line == 0 || c.Pair != nil || c.isFromTables(st)) && st.Outcome == outcome.Varies { // the step has kept no other step from being compared
 			st.Verdict, res.Verdict, res.Reason, res.Cause = verdict.Pass, verdict.Pass, "", ""
 			if len(res.Causes) > 0 {
 				res.Verdict = verdict.Known

@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
@@ -123,6 +124,13 @@ func allowGained(s *gate.Suite, r *gate.Run, _ *scenario.Case) {
 	}
 }
 
+// addRows makes the rows of a case those that a live server has added.
+func addRows(_ *gate.Suite, _ *gate.Run, c *scenario.Case) {
+	for _, st := range c.StepList() {
+		st.Added = matrix.IsRow(st)
+	}
+}
+
 // crashesRedis returns the name of a case in which the recorded release is known to fail.
 func crashesRedis() string {
 	all := bugs.All()
@@ -143,6 +151,7 @@ var scenes = map[string]scene{
 	"fast-clock":    {once: true, adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) { s.Pace = 10 }},
 	"retried":       {steps: earlier + strlen, reference: crashes, referenceOnce: true},
 	"varies":        {varies: true},
+	"varying-row":   {varies: true, steps: columns + "a row STRLEN\noptions=1 type=string\nSTRLEN k\n----\n* :5\n\n", adjust: addRows},
 	"unstable-case": {varies: true, adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Header.Recorded = "" }},
 
 	"after-old-crash":  {steps: earlier + strlen, reference: crashes, target: crashes},
