@@ -15,7 +15,9 @@ func (c *Case) needsControl(st *verdict.Step) bool {
 	return c.Reference != nil && st.Line != 0 && (st.Oracle == nil || !c.AsRecorded || c.isFromTables(st))
 }
 
-func (c *Case) isFromTables(st *verdict.Step) bool { return c.FromTables != nil && c.FromTables(st.Line) }
+func (c *Case) isFromTables(st *verdict.Step) bool {
+	return c.FromTables != nil && c.FromTables(st.Line)
+}
 
 // showsAgain returns the test of whether a rerun confirms a failure of the target. If the case is known to be stable, any failure does.
 func (c *Case) showsAgain(o observation) func(*verdict.Result) bool {
