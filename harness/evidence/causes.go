@@ -50,7 +50,8 @@ func isOpen(c verdict.Cause) bool {
 
 // isDismissed reports whether the judge has ruled that a cause says nothing about the target, as it does for noise.
 func isDismissed(c verdict.Cause) bool {
-	return c.Known == "" && slices.Contains([]outcome.Outcome{outcome.Varies, outcome.Busy, outcome.Waived, outcome.Outlier, outcome.Rare}, c.Outcome)
+	o := c.Outcome
+	return c.Known == "" && (o == outcome.Varies || o == outcome.Busy || o == outcome.Waived || o == outcome.Outlier || o == outcome.Rare)
 }
 
 // add notes the causes of one case and returns their keys.

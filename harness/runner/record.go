@@ -150,7 +150,7 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 		number = len(steps) + 1 // the checks after the last step
 	}
 	if r.Verdict == verdict.Pass {
-		return panel.End{}
+		return varyingRow(steps, r)
 	}
 	for _, a := range []*verdict.Answer{last.Oracle, last.Target} {
 		if a != nil && a.Fault != nil && a.Fault.Kind != verdict.FaultHarness {
@@ -170,6 +170,16 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 		return panel.End{} // it lacks a command, as its answers show
 	}
 	return panel.End{Step: number + 1, Kind: panel.Lacks, Reason: strings.TrimPrefix(r.Cause, "needs ")}
+}
+
+// varyingRow returns the end at the first added row whose answer varies, if there is one. The judge lets a sheet pass without such a row.
+func varyingRow(steps []*scenario.Step, r *verdict.Result) panel.End {
+	for n, st := range steps {
+		if st.Added && slices.ContainsFunc(r.Steps, func(s verdict.Step) bool { return s.Line == st.Line && s.Outcome == outcome.Varies }) {
+			return panel.End{Step: n + 1, Kind: panel.Varies, Reason: panel.Inconsistent}
+		}
+	}
+	return panel.End{}
 }
 
 // RecordedFault returns a fault as a recording has it. It leaves out a path at the end, which differs from run to run.

@@ -43,7 +43,7 @@ func TestAnswersKeepTheRowsOfTheServer(t *testing.T) {
 	steps := laid.StepList()
 	at := slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Added && matrix.NameOf(st) == "DELIFEQ" })
 	if at < 0 || laid.Unrecorded != "" {
-		t.Fatalf("DELIFEQ is step %d; %s", at, laid.Unrecorded)
+		t.Fatalf("DELIFEQ is step %d; from step %d of %d: %s", at+1, laid.UnrecordedFrom, len(steps), laid.Unrecorded)
 	}
 	run := func() verdict.Verdict {
 		return runner.Run(t.Context(), laid, runner.Config{Target: valkey, Mode: runner.Strict, TrustRecording: true}).Verdict
