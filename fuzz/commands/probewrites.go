@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -18,9 +19,9 @@ const timeForWrites = time.Minute
 
 // probeWrites runs every write command on both sides, with a key of each type to work on. Nothing can be compared after a command that leaves
 // different data on the target, so every stream would end there. Such a command becomes a candidate, and streams leave it out. differing counts
-// them.
+// them. A command that [Options].Only names is not probed, because streams must send it.
 func (e *Engine) probeWrites(ctx context.Context, t *cmdgen.Topology) (differing int, err error) {
-	sup, cat := e.bed.support, cmdgen.LoadCatalog()
+	sup, cat := e.bed.support, e.catalog
 	g := cmdgen.NewGenerator(0, t, nodeIDs(), sup, 1)
 	home := &t.Groups[cmdgen.PlaceOwned][0]
 	data, err := e.probeData(ctx, t, home)
@@ -33,7 +34,8 @@ func (e *Engine) probeWrites(ctx context.Context, t *cmdgen.Topology) (differing
 	for i := range cat.All {
 		c := &cat.All[i]
 		plainWrite := c.Write && c.Handling.Run && !c.Blocks
-		if !plainWrite || sup.Skipped[i] {
+		isAskedFor := slices.ContainsFunc(e.opts.Only, func(name string) bool { return strings.EqualFold(name, c.Name) })
+		if !plainWrite || sup.Skipped[i] || isAskedFor {
 			continue
 		}
 		var tries [][]cmdgen.Op
@@ -100,7 +102,7 @@ func (e *Engine) probeData(ctx context.Context, t *cmdgen.Topology, home *cmdgen
 	} {
 		write := cmdgen.Op{Argv: bytes.Fields([]byte(words))}
 		write.Argv[1] = home.Keys[f][0]
-		for id := cmdgen.LoadCatalog().Lookup(write.Argv).ID; !sup.Skipped[id]; {
+		for id := e.catalog.Lookup(write.Argv).ID; !sup.Skipped[id]; {
 			d, err := e.trial(ctx, t, []cmdgen.Op{write})
 			if err != nil {
 				return nil, err
@@ -124,7 +126,7 @@ func (e *Engine) probeData(ctx context.Context, t *cmdgen.Topology, home *cmdgen
 
 // trial runs ops and returns the first difference that leaves different data or connections behind, or nil.
 func (e *Engine) trial(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op) (*difference, error) {
-	p := &session{bed: e.bed, coverage: newCoverage(), pass: func(d *difference) bool { return d.harmless }}
+	p := &session{bed: e.bed, coverage: newCoverage(e.catalog), pass: func(d *difference) bool { return d.harmless }}
 	d, err := e.execute(ctx, p, t, ops)
 	if d == nil && err == nil && !p.tainted {
 		if d, err = p.counts(ctx); d == nil && err == nil {

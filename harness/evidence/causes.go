@@ -48,10 +48,16 @@ func isOpen(c verdict.Cause) bool {
 	return c.Outcome == outcome.Sighted || c.Outcome == outcome.Unconfirmed && c.Known == ""
 }
 
+// isDismissed reports whether the judge has ruled that a cause says nothing about the target, as it does for noise.
+func isDismissed(c verdict.Cause) bool {
+	o := c.Outcome
+	return c.Known == "" && (o == outcome.Varies || o == outcome.Busy || o == outcome.Waived || o == outcome.Outlier || o == outcome.Rare)
+}
+
 // add notes the causes of one case and returns their keys.
 func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 	for _, c := range res.Causes {
-		if slices.Contains(keys, c.Key) || isRuledFailure(c) || isOpen(c) && res.Verdict != verdict.Fail {
+		if slices.Contains(keys, c.Key) || isRuledFailure(c) || isOpen(c) && res.Verdict != verdict.Fail || isDismissed(c) && res.Verdict == verdict.Known {
 			continue
 		}
 		// A baseline may accept the cause in one step, and not in a later one.

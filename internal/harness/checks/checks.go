@@ -43,6 +43,8 @@ const (
 	AllInvariants
 	// WrongInputs has the wrong counts that two builds get in the recorded sheets, and the trial of unsafe rows on the reference.
 	WrongInputs
+	// NewCommands are the commands and options of the reference that Redis 8.6 lacks, in fuzz commands.
+	NewCommands
 )
 
 // OfTwoBuilds are the checks that only two builds get.
@@ -58,7 +60,7 @@ var added = []Set{
 	6: UsedState,
 	7: SwarmAnswers,
 	8: Packets | Storms | ShortWaits,
-	9: PacketMatrix | AllInvariants | WrongInputs,
+	9: PacketMatrix | AllInvariants | WrongInputs | NewCommands,
 }
 
 // After returns the checks that came after a format.
