@@ -22,7 +22,7 @@ func Extend(sheet *scenario.Case, rows []*Row) *scenario.Case {
 	section, line := scenario.Section{Title: "from the tables of the live servers"}, last.Line+len(last.Input)+len(last.Expect)+5
 	for _, r := range rows {
 		cells := Cells(r, columns, 0)
-		if cells == nil || r.Has(directive) != lastCells[0].Row.Has(directive) || s.hasAdded(r.Name) {
+		if cells == nil || r.Has(directive) != lastCells[0].Row.Has(directive) || s.hasAdded(r) {
 			continue
 		}
 		st := scenario.Step{Line: line, Actor: last.Actor, Words: scenario.Words(strings.Fields(RowVerb + " " + r.Name)...), Added: true}
@@ -47,8 +47,15 @@ func Extend(sheet *scenario.Case, rows []*Row) *scenario.Case {
 	return &out
 }
 
-func (s *Sheet) hasAdded(name string) bool {
-	return slices.ContainsFunc(s.steps, func(st *scenario.Step) bool { return st.Added && NameOf(st) == name })
+// hasAdded reports whether the sheet has gained the calls of a row. A new command may gain several rows, such as another for its wrong counts.
+func (s *Sheet) hasAdded(r *Row) bool {
+	return slices.ContainsFunc(s.steps, func(st *scenario.Step) bool {
+		if !st.Added || NameOf(st) != r.Name {
+			return false
+		}
+		added, err := RowOf(st)
+		return err == nil && (st.Input == nil || slices.EqualFunc(added.Calls, r.Calls, slices.Equal))
+	})
 }
 
 // refusals returns the block in which cells of the last columns are answered as the model is. It is nil unless that is redirected, or
