@@ -26,15 +26,20 @@ type example struct {
 }
 
 // examplesOf reads the blocks of a page that begin with ```console: a line that begins with "$ " is a command, what follows is its output.
+// A command may have a here-document.
 func examplesOf(page string) (out []example) {
-	inside := false
+	inside, inDocument := false, false
 	for i, line := range strings.Split(page, "\n") {
 		switch {
 		case strings.HasPrefix(line, "```"):
 			inside = line == "```console"
 		case !inside:
+		case inDocument:
+			out[len(out)-1].cmd += "\n" + line
+			inDocument = line != "EOF"
 		case strings.HasPrefix(line, "$ "):
 			out = append(out, example{line: i + 1, cmd: line[2:]})
+			inDocument = strings.HasSuffix(line, "<<'EOF'")
 		case len(out) > 0:
 			out[len(out)-1].output = append(out[len(out)-1].output, line)
 		}

@@ -15,8 +15,9 @@ func fuzzCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fuzz",
 		Short: "Look for differences and crashes that no case covers",
-		Long: `Runs every fuzzer that works with your server (the target), in turns, and gives more
+		Long: `Runs the fuzzers that work with your server (the target), in turns, and gives more
 time to those that still find something. The result is one report, one corpus and one exit code.
+A campaign under ten minutes leaves out sweep and cluster, unless --fuzzers names them.
 Name a fuzzer to run it alone, with flags of its own.
 
 One run of this command is a campaign. It consists of episodes, each of which is one batch of

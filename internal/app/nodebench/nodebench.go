@@ -127,10 +127,13 @@ func (b Options) memory(ctx context.Context, nodes [2]oracle.Node) (m *memoryFig
 	return m, nil
 }
 
-// compare runs all rounds of one load. The servers take turns going first.
+// compare runs all rounds of one load, after an unmeasured one in which each server grows its heap and its tables. The servers take turns going first.
 func (b Options) compare(ctx context.Context, nodes [2]oracle.Node, l load.Load) (c comparison, err error) {
 	for _, n := range nodes {
 		if err := load.Reset(ctx, n); err != nil {
+			return c, err
+		}
+		if _, err := load.Run(ctx, n.Addr(), l); err != nil {
 			return c, err
 		}
 	}

@@ -132,25 +132,27 @@ func TestReadmeAndGuidesAreShort(t *testing.T) {
 	}
 }
 
-// A released binary or recipe cannot be changed, so every page that one names still exists, if only as a pointer. TestLinks follows the pointers.
+// A released binary or recipe cannot be changed, so every page that one names still exists, or the manual's index says where it is now.
 func TestReleasedLinksLeadSomewhere(t *testing.T) {
+	index := read(t, "docs/README.md")
 	for line := range strings.Lines(read(t, "internal/test/repotest/testdata/released-links.txt")) {
-		if name := strings.TrimSpace(line); !strings.HasPrefix(name, "#") && !exists(name) {
-			t.Errorf("a release sends its users to %s, which is gone: add it to internal/tools/gendocs/moved.go", name)
+		name := strings.TrimSpace(line)
+		if !strings.HasPrefix(name, "#") && !exists(name) && !strings.Contains(index, "`"+name+"`") {
+			t.Errorf("a release sends its users to %s, which is gone: add it to the table at the end of docs/README.md", name)
 		}
 	}
 }
 
 var pageName = regexp.MustCompile(`\bdocs/[a-z/-]+\.md\b`)
 
-// Today's code and recipes name the pages themselves, not the pointers that are left for earlier releases.
+// Today's code and recipes name the pages themselves, not the paths that earlier releases print.
 func TestCodeNamesPresentPages(t *testing.T) {
 	for _, name := range allFiles(t) {
 		if !slices.Contains([]string{".go", ".yml", ".yaml", ".py", ".sh"}, path.Ext(name)) || strings.HasSuffix(name, "_test.go") {
 			continue
 		}
 		for _, page := range pageName.FindAllString(read(t, name), -1) {
-			if !exists(page) || strings.Contains(read(t, page), "This page has moved") {
+			if !exists(page) {
 				t.Errorf("%s names %s, which has moved or is gone", name, page)
 			}
 		}
@@ -161,7 +163,7 @@ func TestCodeNamesPresentPages(t *testing.T) {
 func TestUsersPagesStandAlone(t *testing.T) {
 	background := []string{"contract.md", "figures.md", "judge.md"}
 	for _, name := range pages(t, root) {
-		// The index, the pointers and the simulator's table also serve maintainers.
+		// The index and the simulator's table also serve maintainers.
 		if !below(name, "docs") || below(name, "docs/dev") || path.Dir(name) == "docs" || name == faultsPage {
 			continue
 		}

@@ -1,4 +1,4 @@
-// Command gendocs generates the pages in docs/generated from the registries that they describe, and a pointer for each page that has moved.
+// Command gendocs generates the pages in docs/generated from the registries that they describe.
 // It also writes the table of triage's policy into docs/dev/judge.md.
 // With -run it first runs the cases on the servers of docs/generated/servers.md: all of them, or those named as arguments.
 package main
@@ -53,9 +53,6 @@ func main() {
 		"generated/misses.md":         misses,
 		"generated/coverage.md":       coverage,
 		"generated/imitations.md":     imitations,
-	}
-	for from, to := range moved {
-		pages[from] = pointer(from, to)
 	}
 	if err := pinRecipes(*source); err != nil {
 		fail("ci", err)
