@@ -25,6 +25,7 @@ func (e *Engine) chooseMeans(ctx context.Context, env campaign.Env) error {
 	choice, given := clock.Chosen(ctx), e.opts.Schedule
 	isOld := env.Baseline.Predates().Has(checks.Storms)
 	e.means.Addresses = !isOld && !slices.ContainsFunc(e.servers(), func(s *live.Server) bool { return !s.CanMove() })
+	e.means.IPs = e.means.Addresses && e.drawsIPs(env)
 	switch {
 	case choice == clock.Real, choice == "" && given != nil && given.Engine != plan.Virtual:
 		return nil
@@ -44,6 +45,23 @@ func (e *Engine) chooseMeans(ctx context.Context, env campaign.Env) error {
 		e.LeftOut = append(e.LeftOut, clock.LeftOut+why.Error())
 	}
 	return ctx.Err()
+}
+
+// drawsIPs reports whether nodes that can move may also change their IP addresses. If not, it notes why.
+func (e *Engine) drawsIPs(env campaign.Env) bool {
+	var why string
+	switch {
+	case e.opts.Schedule != nil || !e.opts.Plan.Faults.Has(plan.Kill):
+		return false
+	case env.Baseline.Predates().Has(checks.IPAddresses):
+		why = "the baseline predates them"
+	case slices.ContainsFunc(e.servers(), func(s *live.Server) bool { return !s.CanAnnounce() }):
+		why = "they need " + needsOfIPs
+	default:
+		return true
+	}
+	e.LeftOut = append(e.LeftOut, "new IP addresses: "+why)
+	return false
 }
 
 // servers returns each server once, those of the target's side first.

@@ -25,14 +25,22 @@ func (e *Engine) validate(s *sim.Schedule) error {
 	switch {
 	case plan.Upgrades(s) && !e.opts.Plan.Upgrade:
 		return errors.New("the schedule is a rolling upgrade: name the old version with --upgrade-from")
+	case !e.canMove(s) && e.target.New.CanMove():
+		return errors.New("the schedule gives nodes new IP addresses, which needs " + needsOfIPs)
 	case !e.canMove(s):
 		return errors.New("the schedule gives nodes new addresses, which needs Redis's bus, nodes.conf and MEET, and servers that run as processes")
 	}
 	return plan.Validate(s, e.opts.Plan.Faults)
 }
 
-// canMove reports whether the target's nodes can change their addresses, if the schedule says that they do.
+const needsOfIPs = "the cluster-announce-* directives and bind-source-addr on every server, and all of 127.0.0.0/8"
+
+// canMove reports whether the target's nodes can change their addresses, if the schedule says that they do. With IP addresses of their own, no
+// cluster forms unless its links pass through the world, so every server must allow that.
 func (e *Engine) canMove(s *sim.Schedule) bool {
+	if plan.ChangesIPs(&s.Setup) && slices.ContainsFunc(e.servers(), func(s *live.Server) bool { return !s.CanAnnounce() }) {
+		return false
+	}
 	return plan.Addresses(&s.Setup) == "" || e.target.New.CanMove()
 }
 

@@ -35,7 +35,7 @@ func (b *Baseline) Predates() checks.Set {
 		out |= checks.Snapshots | checks.FuzzFacts
 	}
 	if len(b.own) == 0 { // a built-in list accepts nothing of fuzz cluster, no slow wait and no broken invariant, and so has nothing to lose
-		out &^= checks.Storms | checks.ShortWaits | checks.AllInvariants
+		out &^= checks.Storms | checks.IPAddresses | checks.ShortWaits | checks.AllInvariants
 	}
 	if len(b.own) > 0 && !slices.ContainsFunc(b.own, func(d *known.Differences) bool { return !d.BeforeProbe }) {
 		out |= checks.Debug

@@ -113,10 +113,15 @@ func New(cfg Config) *Net {
 
 // Listen opens the relay of the node of that name at a port of 127.0.0.1, any free one
 // for 0, and returns its address: the bus port that the node is to announce. Links are
-// reset until [Net.Serve] says where the node is.
+// reset until [Net.Serve] says where the node is. A node whose name is another IPv4
+// address of loopback has its relay at that address.
 func (n *Net) Listen(name string, port uint16) (netip.AddrPort, error) {
+	host, err := netip.ParseAddr(name)
+	if err != nil || !host.Is4() || !host.IsLoopback() {
+		host = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	}
 	lc := net.ListenConfig{KeepAlive: -1} // over loopback it only costs system calls
-	l, err := resources.Noted(lc.Listen(context.Background(), "tcp4", fmt.Sprintf("127.0.0.1:%d", port)))
+	l, err := resources.Noted(lc.Listen(context.Background(), "tcp4", netip.AddrPortFrom(host, port).String()))
 	if err != nil {
 		return netip.AddrPort{}, fmt.Errorf("relay %s: %w", name, err)
 	}

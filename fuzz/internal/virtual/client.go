@@ -42,7 +42,7 @@ type Conn struct {
 func (w *World) Dial(addr netip.AddrPort, receive func([]byte)) (*Conn, error) {
 	id := w.clients.dialed + 1
 	source := fmt.Sprintf("%d/%d", firstSourcePort+id%sourcePorts, id)
-	fd, err := connect(w.socketName(source), w.socketName(strconv.Itoa(int(addr.Port()))))
+	fd, err := connect(w.socketName(source), w.socketName(strconv.Itoa(int(w.portBehind(addr)))))
 	if err != nil {
 		return nil, err
 	}

@@ -2,8 +2,10 @@ package virtual
 
 import (
 	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,7 +17,8 @@ import (
 )
 
 // This file carries the connections between two servers in a world with a [Network]. A server that dials port P reaches the scheduler at "via/P",
-// which dials P for it. Links behave as TCP does: they delay, stall and break, but never lose, repeat or reorder their own bytes.
+// which dials P for it, or the port behind a node's [Front]. Links behave as TCP does: they delay, stall and break, but never
+// lose, repeat or reorder their own bytes.
 
 const (
 	// A healthy path takes one or two latencies.
@@ -61,9 +64,19 @@ type links struct {
 	next time.Time
 }
 
-// listenAt returns a listener for what servers send to a port. accept gets each connection with the name of its other end.
-func (w *World) listenAt(port int, accept func(fd int, peer string)) *Conn {
-	listener, err := w.listenOnceFree(w.socketName("via/" + strconv.Itoa(port)))
+var localhost = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+
+// viaName returns the name that a server dials for an IPv4 address. It matches listener_at in network.c.
+func viaName(addr netip.AddrPort) string {
+	if addr.Addr() == localhost {
+		return fmt.Sprintf("via/%d", addr.Port())
+	}
+	return fmt.Sprintf("via/%d@%d", addr.Port(), binary.BigEndian.Uint32(addr.Addr().AsSlice()))
+}
+
+// listenAt returns a listener for what servers send to an address. accept gets each connection with the name of its other end.
+func (w *World) listenAt(addr netip.AddrPort, accept func(fd int, peer string)) *Conn {
+	listener, err := w.listenOnceFree(w.socketName(viaName(addr)))
 	if err != nil {
 		w.fail(err)
 		return &Conn{closed: true}
@@ -101,15 +114,20 @@ func (w *World) listenOnceFree(name *unix.SockaddrUnix) (listener int, err error
 func (n *Node) listen() {
 	n.stopListening()
 	w := n.world
-	for i, port := range []int{int(n.port.Client()), int(n.port.Bus())} {
-		n.listeners = append(n.listeners, w.listenAt(port, func(fd int, peer string) {
+	fronts := []netip.AddrPort{n.front.Client, n.front.Bus}
+	for i, port := range []uint16{n.port.Client(), n.port.Bus()} {
+		accept := func(fd int, peer string) {
 			// Connections are accepted after each turn, so this one is from the last. next_source in network.c has the form of its name.
-			l := &link{port: port, source: strings.Split(peer, "/")[1], isBus: i == 1, nodes: [2]*Node{w.lastTurn, n}}
+			l := &link{port: int(port), source: strings.Split(peer, "/")[1], isBus: i == 1, nodes: [2]*Node{w.lastTurn, n}}
 			l.ends[0] = w.adopt(fd, func(p []byte) { w.receive(l, 0, p) })
 			l.id = l.ends[0].id
 			w.links.all = append(slices.DeleteFunc(w.links.all, (*link).isOver), l)
 			w.enqueue(l, 0, opening, nil)
-		}))
+		}
+		n.listeners = append(n.listeners, w.listenAt(netip.AddrPortFrom(localhost, port), accept))
+		if fronts[i].IsValid() {
+			n.listeners = append(n.listeners, w.listenAt(fronts[i], accept))
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ package virtual
 
 import (
 	"context"
+	"net/netip"
 	"os/exec"
 	"sync"
 	"testing"
@@ -30,7 +31,7 @@ func TestListenAgainWhileProcessesStart(t *testing.T) {
 		}
 	})
 	for starting.Err() == nil && w.ctx.Err() == nil {
-		w.listenAt(firstPort, nil).Close()
+		w.listenAt(netip.AddrPortFrom(localhost, firstPort), nil).Close()
 	}
 	if err := context.Cause(w.ctx); err != nil {
 		t.Error(err)

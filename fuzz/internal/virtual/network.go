@@ -69,6 +69,25 @@ func (n *Node) PowerOff() error {
 	return n.Kill()
 }
 
+// Front is a pair of addresses beyond 127.0.0.1 that lead to the two ports of a node. The zero value has none.
+type Front struct{ Client, Bus netip.AddrPort }
+
+// SetFront moves a node that is not running. It gives up its addresses at once, even without power, and has the front from its next start.
+func (n *Node) SetFront(f Front) {
+	n.stopListening()
+	n.front = f
+}
+
+// portBehind returns the port of 127.0.0.1 that a client reaches at an address.
+func (w *World) portBehind(addr netip.AddrPort) uint16 {
+	for _, n := range w.nodes {
+		if n.server != nil && n.front.Client == addr {
+			return n.port.Client()
+		}
+	}
+	return addr.Port()
+}
+
 // nodeAt returns the node whose server listens at a port. There must be one.
 func (w *World) nodeAt(port int) *Node {
 	return w.nodes[slices.IndexFunc(w.nodes, func(n *Node) bool {
@@ -79,8 +98,8 @@ func (w *World) nodeAt(port int) *Node {
 // Decoy returns the address of a peer that takes connections from servers and never answers. With hangsUp, it closes each after its first bytes.
 // It lasts as long as the world.
 func (w *World) Decoy(hangsUp bool) netip.AddrPort {
-	port := w.NewPort().Client()
-	w.listenAt(int(port), func(fd int, _ string) {
+	addr := netip.AddrPortFrom(localhost, w.NewPort().Client())
+	w.listenAt(addr, func(fd int, _ string) {
 		var c *Conn
 		c = w.adopt(fd, func([]byte) {
 			if hangsUp {
@@ -88,5 +107,5 @@ func (w *World) Decoy(hangsUp bool) netip.AddrPort {
 			}
 		})
 	})
-	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port)
+	return addr
 }

@@ -25,6 +25,7 @@ type Node struct {
 	// number counts the nodes of the world.
 	number int
 	port   *oracle.Port
+	front  Front
 	// listeners take the links from other servers. isOff is set while its machine has no power.
 	listeners []*Conn
 	isOff     bool

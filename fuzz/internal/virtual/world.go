@@ -7,8 +7,8 @@
 // event or a timer, and when none has, the clock advances. It stands still within a turn, or it would depend on how often a build reads it;
 // only a busy script sees it move.
 //
-// The network consists of Unix sockets that appear as ports of 127.0.0.1. The seed also decides when each server starts, the order of the
-// turns and the layout of each heap.
+// The network consists of Unix sockets that appear as ports of 127.0.0.1, or as a [Front]. The seed also decides when each server starts, the
+// order of the turns and the layout of each heap.
 //
 // Invariant: a server or a task runs only inside a method of its [World], and only one runs at a time. The same calls with the same seed therefore
 // get the same bytes, however busy the machine is.

@@ -43,6 +43,8 @@ const (
 	AllInvariants
 	// WrongInputs has the wrong counts that two builds get in the recorded sheets, and the trial of unsafe rows on the reference.
 	WrongInputs
+	// IPAddresses are the schedules of fuzz cluster in which nodes come back with other IP addresses.
+	IPAddresses
 )
 
 // OfTwoBuilds are the checks that only two builds get.
@@ -58,7 +60,7 @@ var added = []Set{
 	6: UsedState,
 	7: SwarmAnswers,
 	8: Packets | Storms | ShortWaits,
-	9: PacketMatrix | AllInvariants | WrongInputs,
+	9: PacketMatrix | AllInvariants | WrongInputs | IPAddresses,
 }
 
 // After returns the checks that came after a format.

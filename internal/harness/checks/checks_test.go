@@ -10,7 +10,7 @@ func TestEveryFormatHasItsRow(t *testing.T) {
 	if After(known.LatestFormat) != 0 || len(added) != known.LatestFormat+1 {
 		t.Errorf("the table does not end at format %d", known.LatestFormat)
 	}
-	if got := After(known.Format); got != NativeConf|Strict|FuzzFacts|Fields|Counts|Leaks|Inputs|Swarm|UsedState|SwarmAnswers|Packets|Storms|PacketMatrix|ShortWaits|AllInvariants|WrongInputs {
+	if got := After(known.Format); got != NativeConf|Strict|FuzzFacts|Fields|Counts|Leaks|Inputs|Swarm|UsedState|SwarmAnswers|Packets|Storms|PacketMatrix|ShortWaits|AllInvariants|WrongInputs|IPAddresses {
 		t.Errorf("format %d predates %b", known.Format, got)
 	}
 }

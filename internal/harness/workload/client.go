@@ -90,14 +90,11 @@ func (c *client) close() {
 	}
 }
 
-// nodeAt returns the node that a server means by an address, or -1. Hosts are ignored, because all nodes are on loopback.
+// nodeAt returns the node that a server means by an address, or -1.
 func (c *client) nodeAt(addr string) int {
-	port := addr[strings.LastIndexByte(addr, ':')+1:]
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
-	return slices.IndexFunc(c.w.nodes, func(n Node) bool {
-		return port == strconv.Itoa(int(n.Announced.Port())) || port == strconv.Itoa(int(n.Addr.Port()))
-	})
+	return slices.IndexFunc(c.w.nodes, func(n Node) bool { return n.IsAt(addr) })
 }
 
 // route returns the node for a slot. If the client has none, it asks the next node that is up for its slot map, or else tries that node.

@@ -1,11 +1,13 @@
 package check
 
 import (
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -35,7 +37,20 @@ func TestKeyOnTwoMasters(t *testing.T) {
 
 func TestRedirect(t *testing.T) {
 	for text, want := range map[string]string{"MOVED 5 127.0.0.1:7001": "", "MOVED 5 127.0.0.1:17001": "wrong node", "ASK 5 127.0.0.1:7001": "wrong error"} {
-		wantCause(t, Redirect("a", "GET k", resp.Value{Kind: resp.Error, Str: []byte(text)}, []uint16{7001}, "MOVED"), want)
+		wantCause(t, Redirect("a", "GET k", resp.Value{Kind: resp.Error, Str: []byte(text)}, nodeAt("127.0.0.1:7001"), "MOVED"), want)
+	}
+}
+
+func nodeAt(address string) workload.Node {
+	return workload.Node{Addr: netip.MustParseAddrPort("127.0.0.1:7001"), Announced: netip.MustParseAddrPort(address)}
+}
+
+func TestRoutesNameTheIPAddressOfANodeThatHasItsOwn(t *testing.T) {
+	owner := nodeAt("127.1.0.2:6379")
+	for host, want := range map[string][2]string{"127.1.0.2": {}, "127.1.0.1": {"wrong node", "disagrees"}, "127.0.0.1": {"wrong node", "disagrees"}} {
+		wantCause(t, Redirect("a", "GET k", resp.Value{Kind: resp.Error, Str: []byte("MOVED 5 " + host + ":6379")}, owner, "MOVED"), want[0])
+		master := resp.Value{Elems: []resp.Value{{Str: []byte(host)}, {Int: 6379}}}
+		wantCause(t, SlotMap("a", resp.Value{Elems: []resp.Value{{Elems: []resp.Value{{Int: 0}, {Int: 9}, master}}}}, 5, owner), want[1])
 	}
 }
 

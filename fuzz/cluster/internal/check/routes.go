@@ -1,17 +1,18 @@
 package check
 
 import (
+	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // Redirect checks the reply of a node that must not serve a command. codes are the errors that it may answer with. A MOVED or ASK must name
-// one of ports.
-func Redirect(node, command string, reply resp.Value, ports []uint16, codes ...string) *record.Violation {
+// the owner.
+func Redirect(node, command string, reply resp.Value, owner workload.Node, codes ...string) *record.Violation {
 	words := strings.Fields(string(reply.Str))
 	var cause string
 	switch {
@@ -21,24 +22,24 @@ func Redirect(node, command string, reply resp.Value, ports []uint16, codes ...s
 		cause = "a node redirects with the wrong error"
 	case words[0] != "MOVED" && words[0] != "ASK":
 		return nil
-	case !slices.ContainsFunc(ports, func(port uint16) bool { return strings.HasSuffix(string(reply.Str), ":"+strconv.Itoa(int(port))) }):
+	case !owner.IsAt(words[len(words)-1]):
 		cause = "a node redirects to the wrong node"
 	default:
 		return nil
 	}
-	return record.Violated(record.Routes, cause, "%s answers %s with %.80q, not with %s and port %d", node, command, reply.Str, codes[0], ports[0])
+	return record.Violated(record.Routes, cause, "%s answers %s with %.80q, not with %s and %s", node, command, reply.Str, codes[0], owner.Announced)
 }
 
-// SlotMap checks that a reply to CLUSTER SLOTS has a slot on a master with one of ports.
-func SlotMap(node string, reply resp.Value, slot uint16, ports []uint16) *record.Violation {
-	var port int64
+// SlotMap checks that a reply to CLUSTER SLOTS has a slot at the address of its owner.
+func SlotMap(node string, reply resp.Value, slot uint16, owner workload.Node) *record.Violation {
+	var address string
 	for _, r := range reply.Elems {
 		if e := r.Elems; len(e) > 2 && len(e[2].Elems) > 1 && e[0].Int <= int64(slot) && int64(slot) <= e[1].Int {
-			port = e[2].Elems[1].Int
+			address = fmt.Sprintf("%s:%d", e[2].Elems[0].Str, e[2].Elems[1].Int)
 		}
 	}
-	if reply.IsError() || slices.Contains(ports, uint16(port)) {
+	if reply.IsError() || owner.IsAt(address) {
 		return nil
 	}
-	return record.Violated(record.Routes, "CLUSTER SLOTS disagrees with CLUSTER NODES", "%s has slot %d at port %d, not %d", node, slot, port, ports[0])
+	return record.Violated(record.Routes, "CLUSTER SLOTS disagrees with CLUSTER NODES", "%s has slot %d at %.80q, not at %s", node, slot, address, owner.Announced)
 }

@@ -4,41 +4,62 @@ import (
 	"context"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
-	"github.com/slotdiff/slotdiff/internal/harness/workload"
 )
 
 // This file gives a node another address at each restart, as Kubernetes does.
 
-// relocate moves a node that is down, if the schedule says so. It reports whether it has.
+// relocate moves a node that is about to start, if the schedule says so. It reports whether the node is at another address than in its last life.
 func (o *operator) relocate(m *member) (moved bool, err error) {
-	how := plan.Addresses(&o.setup)
-	if how == "" {
+	if plan.Addresses(&o.setup) == "" {
 		return false, nil
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if m.moved { // another node has swapped with it
+		return true, nil
+	}
 	left := m.at()
+	if other := o.swapsWith(m); other != nil {
+		o.move(m, other.at())
+		o.move(other, left)
+		o.tokens["event:swapped-addresses"] = true
+		return true, nil
+	}
 	var next *place
-	if how == plan.ReusedAddresses && len(o.vacated) > 0 {
+	if plan.ReusesAddresses(&o.setup) && len(o.vacated) > 0 {
 		next, o.vacated = o.vacated[0], o.vacated[1:]
 	} else if next, err = o.net.world.place(); err != nil {
 		return false, err
 	}
-	m.place.Store(next)
+	o.move(m, next)
 	o.vacated = append(o.vacated, left)
+	return true, nil
+}
+
+// swapsWith returns the node with which m is to swap addresses, or nil. o.mu is held.
+func (o *operator) swapsWith(m *member) *member {
+	i := slices.IndexFunc(o.members, func(other *member) bool { return other != m && other.down && !other.moved })
+	if i < 0 || plan.Addresses(&o.setup) != plan.SwappedIPs {
+		return nil
+	}
+	return o.members[i]
+}
+
+// move gives an address to a node that is down. o.mu is held.
+func (o *operator) move(m *member, to *place) {
+	m.place.Store(to)
+	m.moved = true
 	o.moves++
 	o.tokens["event:new-address"] = true
-	o.net.world.occupy(m.index, next)
+	o.net.world.occupy(m.index, to)
 	o.net.world.identify(m.index, m.id)
 	o.net.reapply(m.index)
-	o.load.Move(m.index, workload.Node{Addr: next.addr, Announced: next.announced})
-	if how == plan.ReusedAddresses {
+	o.load.Move(m.index, m.endpoint())
+	if plan.ReusesAddresses(&o.setup) {
 		o.bus.Displaced(m.id)
 	}
-	return true, nil
 }
 
 // reintroduce does what Kubernetes operators do after several nodes have moved, which may then have no way to find each other: the first node meets
@@ -50,7 +71,7 @@ func (o *operator) reintroduce(ctx context.Context, all views) {
 	}
 	first := all[0]
 	for _, other := range all[1:] {
-		if line := first.Line(other.Self.ID); line != nil && !slices.Contains(other.ports(), portOf(line.Address)) {
+		if _, ok := first.wrongAddressOf(other); ok {
 			first.meet(ctx, other.member)
 		}
 	}
@@ -59,12 +80,5 @@ func (o *operator) reintroduce(ctx context.Context, all views) {
 // meet sends CLUSTER MEET. The views later say whether it has helped.
 func (m *member) meet(ctx context.Context, other *member) {
 	at := other.at()
-	_, _ = m.do(ctx, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(int(at.announced.Port())), strconv.Itoa(int(at.bus.Port())))
-}
-
-// portOf returns the client port in an address of CLUSTER NODES, or zero.
-func portOf(address string) uint16 {
-	client, _, _ := strings.Cut(address, "@")
-	port, _ := strconv.ParseUint(client[strings.LastIndexByte(client, ':')+1:], 10, 16)
-	return uint16(port)
+	_, _ = m.do(ctx, "CLUSTER", "MEET", at.announced.Addr().String(), strconv.Itoa(int(at.announced.Port())), strconv.Itoa(int(at.bus.Port())))
 }

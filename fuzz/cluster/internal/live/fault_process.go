@@ -80,7 +80,7 @@ func (o *operator) started(ctx context.Context, m *member, n oracle.Node) error 
 	var life int
 	o.locked(func() {
 		m.life++
-		life, m.down, m.paused = m.life, false, false
+		life, m.down, m.paused, m.moved = m.life, false, false, false
 	})
 	dir := ""
 	if housed, ok := driverNode(n).(oracle.Housed); ok && !o.Lacks().Has(feature.NodesConf) {

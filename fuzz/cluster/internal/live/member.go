@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -39,6 +40,8 @@ type member struct {
 	// life changes whenever the node is killed, started or reset, so that a reply from before can be recognized.
 	life         int
 	down, paused bool
+	// moved is set from when the node gets another address until it has started there.
+	moved bool
 	// outside is set once the node has been reset, so that it must be introduced to the others again.
 	outside bool
 	// shard is the shard whose data the node holds.
@@ -68,6 +71,12 @@ type member struct {
 
 // at returns the node's present addresses.
 func (m *member) at() *place { return m.place.Load() }
+
+// endpoint returns the addresses by which clients and servers may name the node.
+func (m *member) endpoint() workload.Node {
+	at := m.at()
+	return workload.Node{Addr: at.addr, Announced: at.announced}
+}
 
 // connection keeps the socket, which another goroutine may close.
 type connection struct {

@@ -122,7 +122,7 @@ func (o *operator) newWorkload(without feature.Set) *workload.Workload {
 		cfg.Pause = 120 * time.Millisecond
 	}
 	for _, m := range o.members {
-		cfg.Nodes = append(cfg.Nodes, workload.Node{Addr: m.at().addr, Announced: m.at().announced})
+		cfg.Nodes = append(cfg.Nodes, m.endpoint())
 	}
 	return workload.New(cfg)
 }

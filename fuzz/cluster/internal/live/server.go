@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,7 +74,7 @@ func Probe(ctx context.Context, d oracle.Driver, found feature.Server, hook stri
 		return nil, err
 	}
 	defer front.Release()
-	all := slices.Concat(tuning, s.relayDirectives(0, front), timingDirectives(1000, 0, 1))
+	all := slices.Concat(tuning, s.relayDirectives(0, loopback(front.Client()), loopback(front.Bus())), timingDirectives(1000, 0, 1))
 	for _, setting := range plan.Settings {
 		all = append(all, [2]string{setting.Name, setting.Values[0]})
 	}
@@ -169,12 +170,15 @@ func (s *Server) announcePort() string {
 	return "cluster-announce-port"
 }
 
-func (s *Server) relayDirectives(node int, front *oracle.Port) [][2]string {
+func (s *Server) relayDirectives(node int, front, bus netip.AddrPort) [][2]string {
+	return append(s.announceDirectives(front, bus), [2]string{sourceAddr, sourceOf(node).String()})
+}
+
+func (s *Server) announceDirectives(front, bus netip.AddrPort) [][2]string {
 	return [][2]string{
-		{announceIP, "127.0.0.1"},
-		{s.announcePort(), strconv.Itoa(int(front.Client()))},
-		{announceBus, strconv.Itoa(int(front.Bus()))},
-		{sourceAddr, sourceOf(node).String()},
+		{announceIP, front.Addr().String()},
+		{s.announcePort(), strconv.Itoa(int(front.Port()))},
+		{announceBus, strconv.Itoa(int(bus.Port()))},
 	}
 }
 
@@ -218,6 +222,9 @@ func (s *Server) CanMove() bool {
 	return s.Hook == "" && s.Lacks&(feature.Admin|feature.Bus|feature.NodesConf) == 0 && s.Driver.Capabilities().Has(oracle.CapFiles) &&
 		s.Driver.Identity().How != oracle.Container
 }
+
+// CanAnnounce reports whether its nodes can have IP addresses of their own. They must announce those, and the machine must have them.
+func (s *Server) CanAnnounce() bool { return s.dataRelay }
 
 // MigratesLike reports whether nodes of the two servers can migrate slots to each other atomically, provided that each can at all.
 func (s *Server) MigratesLike(other *Server) bool { return s.exportsSlots == other.exportsSlots }

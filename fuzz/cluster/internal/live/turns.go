@@ -64,7 +64,7 @@ func (s *Server) Probeable(ctx context.Context, report func(*record.Run)) *virtu
 
 func runVirtual(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
 	config := virtual.Config{Library: side.New.library, Seed: s.Seed, TurnLimit: slowdown.Limit(ctx, side.New.TurnLimit)}
-	w, err := newVirtualWorld(ctx, config, side, s.Nodes)
+	w, err := newVirtualWorld(ctx, config, side, &s.Setup)
 	if err != nil {
 		return new(record.Run), err
 	}

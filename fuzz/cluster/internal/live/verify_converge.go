@@ -2,7 +2,6 @@ package live
 
 import (
 	"context"
-	"slices"
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
@@ -24,10 +23,27 @@ func (ob *observer) checkViews(ctx context.Context) (views, *record.Violation) {
 		nodes = append(nodes, check.Node{Name: v.name, View: v.View})
 	}
 	v := check.Agree(nodes, len(ob.members), !ob.Lacks().Has(feature.Bus))
-	if v != nil && v.Cause == check.EpochsDiffer && plan.Addresses(&ob.setup) == plan.ReusedAddresses {
+	if v != nil && v.Cause == check.EpochsDiffer && plan.ReusesAddresses(&ob.setup) {
 		return all, v.Like(bugs.EpochOfAnotherNode)
 	}
+	if v == nil && plan.ChangesIPs(&ob.setup) {
+		v = checkAddresses(all)
+	}
 	return all, v
+}
+
+// checkAddresses checks that each node has the present address of every node. A peer that it cannot dial may still look healthy, because packets
+// arrive on the link that the peer has opened.
+func checkAddresses(all views) *record.Violation {
+	for _, v := range all {
+		for _, other := range all {
+			if address, ok := v.wrongAddressOf(other); ok {
+				return record.Violated(record.Converges, "a node keeps an address that a node has left", "%s has %s at %.80q, not at %s",
+					v.name, other.name, address, other.at().announced)
+			}
+		}
+	}
+	return nil
 }
 
 // checkReplication checks that each replica has reached the offset that its master had a moment ago.
@@ -40,7 +56,7 @@ func (ob *observer) checkReplication(ctx context.Context, all views) *record.Vio
 		ahead, _ := master.do(ctx, "INFO", "replication") // a server that does not say is not waited for
 		behind, _ := v.do(ctx, "INFO", "replication")
 		if info := state.ParseInfo(behind); info["master_link_status"] == "down" {
-			return ob.unconnected(v.member, master.member, info["master_port"])
+			return ob.unconnected(v.member, master.member, info)
 		}
 		want, _ := strconv.ParseInt(state.ParseInfo(ahead)["master_repl_offset"], 10, 64)
 		if got, err := strconv.ParseInt(state.ParseInfo(behind)["slave_repl_offset"], 10, 64); err == nil && got < want-offsetSlack {
@@ -50,10 +66,11 @@ func (ob *observer) checkReplication(ctx context.Context, all views) *record.Vio
 	return nil
 }
 
-// unconnected returns the violation of a replica whose link to its master is down. port is the one that it dials.
-func (ob *observer) unconnected(replica, master *member, port string) *record.Violation {
-	if plan.Addresses(&ob.setup) != "" && port != "" && !slices.Contains(master.ports(), portOf(port)) {
-		return record.Violated(record.Converges, "a replica dials an address that its master has left", "%s dials port %s for %s", replica.name, port, master.name).
+// unconnected returns the violation of a replica whose link to its master is down. info is its INFO replication.
+func (ob *observer) unconnected(replica, master *member, info state.Info) *record.Violation {
+	dialed := info["master_host"] + ":" + info["master_port"]
+	if plan.Addresses(&ob.setup) != "" && info["master_port"] != "" && !master.endpoint().IsAt(dialed) {
+		return record.Violated(record.Converges, "a replica dials an address that its master has left", "%s dials %s for %s", replica.name, dialed, master.name).
 			Like(bugs.ReplicaKeepsOldAddress)
 	}
 	return record.Violated(record.Converges, "a replica does not connect to its master", "%s to %s", replica.name, master.name)

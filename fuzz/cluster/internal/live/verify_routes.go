@@ -18,9 +18,6 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// ports returns the ports by which redirects may name a node.
-func (m *member) ports() []uint16 { return []uint16{m.at().announced.Port(), m.at().addr.Port()} }
-
 // safeSlots returns the clients' slots, without those that may have stranded keys.
 func (ob *observer) safeSlots() []uint16 {
 	return slices.DeleteFunc(plan.HotSlots(&ob.setup), ob.unsafe)
@@ -32,7 +29,7 @@ func (ob *observer) checkRoutes(ctx context.Context, all views) *record.Violatio
 		slotMap, _ := v.do(ctx, "CLUSTER", "SLOTS") // a server without it is not checked
 		for _, s := range ob.safeSlots() {
 			owner, key := all.claimant(s), workload.Tag(s)+"absent"
-			if wrong := check.SlotMap(v.name, slotMap, s, owner.ports()); wrong != nil {
+			if wrong := check.SlotMap(v.name, slotMap, s, owner.endpoint()); wrong != nil {
 				return wrong
 			}
 			if owner.member == v.member || ob.Lacks().Has(feature.Bus) { // a server of another design may forward commands
@@ -43,8 +40,8 @@ func (ob *observer) checkRoutes(ctx context.Context, all views) *record.Violatio
 				return record.Violated(record.Converges, "a node does not answer", "%s: %v", v.name, err)
 			}
 			if wrong := cmp.Or(
-				check.Redirect(v.name, "GET "+key, replies[0], owner.ports(), "MOVED"),
-				check.Redirect(v.name, "DEL "+key+" after READONLY", replies[2], owner.ports(), "MOVED"),
+				check.Redirect(v.name, "GET "+key, replies[0], owner.endpoint(), "MOVED"),
+				check.Redirect(v.name, "DEL "+key+" after READONLY", replies[2], owner.endpoint(), "MOVED"),
 			); wrong != nil {
 				return wrong
 			}
@@ -66,10 +63,10 @@ func checkOpenSlot(ctx context.Context, s uint16, present string, from, to *memb
 		return err
 	}
 	wrong := cmp.Or(
-		check.Redirect(from.name, "GET of a missing key in a migrating slot", source[0], to.ports(), "ASK"),
-		check.Redirect(from.name, "EXISTS of a present and a missing key", source[1], to.ports(), "TRYAGAIN", "ASK"),
-		check.Redirect(to.name, "EXISTS of two keys, not both imported", destination[1], from.ports(), "TRYAGAIN"),
-		check.Redirect(to.name, "GET without its own ASKING", destination[2], from.ports(), "MOVED"),
+		check.Redirect(from.name, "GET of a missing key in a migrating slot", source[0], to.endpoint(), "ASK"),
+		check.Redirect(from.name, "EXISTS of a present and a missing key", source[1], to.endpoint(), "TRYAGAIN", "ASK"),
+		check.Redirect(to.name, "EXISTS of two keys, not both imported", destination[1], from.endpoint(), "TRYAGAIN"),
+		check.Redirect(to.name, "GET without its own ASKING", destination[2], from.endpoint(), "MOVED"),
 	)
 	if wrong == nil {
 		return nil // a nil *Violation would be an error

@@ -3,6 +3,7 @@ package live
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
 )
@@ -20,6 +21,16 @@ func (vs views) byID(id string) *memberView {
 		return &vs[i]
 	}
 	return nil
+}
+
+// wrongAddressOf returns the address that the view has for a node, if that node is not there.
+func (v memberView) wrongAddressOf(other memberView) (address string, ok bool) {
+	line := v.Line(other.Self.ID)
+	if line == nil {
+		return "", false
+	}
+	address, _, _ = strings.Cut(line.Address, "@")
+	return address, !other.endpoint().IsAt(address)
 }
 
 // pollAll returns the views of the running nodes that answer.

@@ -5,13 +5,15 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // world is all that differs between the two clocks: where nodes listen, how they start, and what carries their links. Nodes are known by their
 // index. world_real.go and world_virtual.go implement it.
 type world interface {
-	// place returns an address that no node has had.
+	// place returns an address that no node has had. In a world with [hosts], only the IP address that peers see is new.
 	place() (*place, error)
 	// occupy gives an address to a node that is not running.
 	occupy(node int, at *place)
@@ -35,14 +37,31 @@ type world interface {
 
 // place is the addresses of a node.
 type place struct {
-	// port is where it listens, and front where its relays do, if it has any.
-	port, front *oracle.Port
+	// port is where it listens.
+	port *oracle.Port
 	// addr is the client port. announced and bus are the addresses that its peers use.
 	addr, announced, bus netip.AddrPort
 	// relay names its relays.
 	relay string
 }
 
-func loopback(port uint16) netip.AddrPort {
-	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port)
+var localhost = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+
+func loopback(port uint16) netip.AddrPort { return netip.AddrPortFrom(localhost, port) }
+
+// hosts hands out IP addresses. As on Kubernetes, each node then announces one of its own, and all announce the same ports. A server still listens
+// on 127.0.0.1, where its driver expects it, and the world leads its peers there.
+type hosts struct{ last netip.Addr }
+
+// newHosts returns nil unless the nodes of a schedule change their IP addresses.
+func newHosts(s *sim.Setup) *hosts {
+	if !plan.ChangesIPs(s) {
+		return nil
+	}
+	return &hosts{last: netip.AddrFrom4([4]byte{127, 1, 0, 0})} // far from the addresses of [sourceOf]
+}
+
+func (h *hosts) next() netip.Addr {
+	h.last = h.last.Next()
+	return h.last
 }

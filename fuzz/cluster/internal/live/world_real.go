@@ -26,10 +26,13 @@ type realWorld struct {
 	relays map[int][]string
 	// ports stay reserved after their node has left them, because its peers still dial them.
 	ports []*oracle.Port
+	// front is where the newest relays listen. hosts is nil if all relays are on 127.0.0.1; otherwise they share one front.
+	front *oracle.Port
+	hosts *hosts
 }
 
 func newRealWorld(c *cluster) *realWorld {
-	w := &realWorld{relays: map[int][]string{}}
+	w := &realWorld{relays: map[int][]string{}, hosts: newHosts(&c.setup)}
 	if c.Old.busRelay && c.New.busRelay {
 		cfg := relay.Config{Stream: c.Lacks().Has(feature.Bus), DropUnopened: true, TLS: c.New.tls}
 		if !cfg.Stream {
@@ -65,19 +68,33 @@ func (w *realWorld) place() (p *place, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	p = new(place)
-	for _, port := range []**oracle.Port{&p.port, &p.front} {
-		if *port, err = oracle.AcquirePort(); err != nil {
+	if p.port, err = w.acquire(); err != nil {
+		return nil, err
+	}
+	if w.front == nil || w.hosts == nil {
+		if w.front, err = w.acquire(); err != nil {
 			return nil, err
 		}
-		w.ports = append(w.ports, *port)
 	}
 	p.addr = loopback(p.port.Client())
 	p.relay = p.addr.String()
-	if p.announced, err = listen(w.data, p.relay, p.front.Client(), p.addr); err != nil {
+	if w.hosts != nil {
+		p.relay = w.hosts.next().String() // relays listen at the IP address that names them
+	}
+	if p.announced, err = listen(w.data, p.relay, w.front.Client(), p.addr); err != nil {
 		return nil, err
 	}
-	p.bus, err = listen(w.bus, p.relay, p.front.Bus(), loopback(p.port.Bus()))
+	p.bus, err = listen(w.bus, p.relay, w.front.Bus(), loopback(p.port.Bus()))
 	return p, err
+}
+
+// acquire reserves a pair of ports until the world closes. w.mu is held.
+func (w *realWorld) acquire() (*oracle.Port, error) {
+	port, err := oracle.AcquirePort()
+	if err == nil {
+		w.ports = append(w.ports, port)
+	}
+	return port, err
 }
 
 // listen returns the address by which peers reach a port of a node: its relay's, if there is one.
@@ -113,7 +130,7 @@ func (*realWorld) start(ctx context.Context, _ int, s *Server, spec oracle.NodeS
 }
 
 func (w *realWorld) directives(node int, s *Server, at *place) [][2]string {
-	return slices.DeleteFunc(s.relayDirectives(node, at.front), func(d [2]string) bool {
+	return slices.DeleteFunc(s.relayDirectives(node, at.announced, at.bus), func(d [2]string) bool {
 		return w.bus == nil || d[0] == s.announcePort() && w.data == nil
 	})
 }

@@ -21,6 +21,8 @@ type virtualWorld struct {
 	*virtual.World
 	cluster *cluster
 	nodes   []*virtual.Node
+	// hosts is nil if all nodes are on 127.0.0.1.
+	hosts *hosts
 	// reached is called when a node is at a point where its power may fail.
 	reached func(*member, sim.CrashPoint)
 	// traffic sums up all packets of the bus with their times.
@@ -28,13 +30,13 @@ type virtualWorld struct {
 }
 
 // newVirtualWorld returns a world whose cluster has yet to be set.
-func newVirtualWorld(ctx context.Context, config virtual.Config, side Side, nodes int) (w *virtualWorld, err error) {
-	w = &virtualWorld{traffic: fnv.New64a()}
+func newVirtualWorld(ctx context.Context, config virtual.Config, side Side, setup *sim.Setup) (w *virtualWorld, err error) {
+	w = &virtualWorld{traffic: fnv.New64a(), hosts: newHosts(setup)}
 	config.Network = &virtual.Network{OwnBus: side.Lacks().Has(feature.Bus), Sent: w.sent, Delivered: w.delivered, Saves: w.saves}
 	if w.World, err = virtual.New(ctx, config); err != nil {
 		return nil, err
 	}
-	for range nodes {
+	for range setup.Nodes {
 		w.nodes = append(w.nodes, w.NewNode())
 	}
 	return w, nil
@@ -72,7 +74,21 @@ func (w *virtualWorld) saves(n *virtual.Node, done bool) {
 
 func (w *virtualWorld) place() (*place, error) {
 	port := w.NewPort()
-	return &place{port: port, addr: loopback(port.Client()), announced: loopback(port.Client()), bus: loopback(port.Bus())}, nil
+	p := &place{port: port, addr: loopback(port.Client()), announced: loopback(port.Client()), bus: loopback(port.Bus())}
+	if w.hosts != nil {
+		host, front := w.hosts.next(), oracle.VirtualPort(sharedPort)
+		p.announced, p.bus = netip.AddrPortFrom(host, front.Client()), netip.AddrPortFrom(host, front.Bus())
+	}
+	return p, nil
+}
+
+// sharedPort is announced by all nodes that have IP addresses of their own.
+const sharedPort = 6379
+
+func (w *virtualWorld) occupy(node int, at *place) {
+	if w.hosts != nil {
+		w.nodes[node].SetFront(virtual.Front{Client: at.announced, Bus: at.bus})
+	}
 }
 
 // virtualNode is the driver's node under the control of the world.
@@ -102,11 +118,14 @@ func (w *virtualWorld) start(_ context.Context, node int, s *Server, spec oracle
 	return virtualNode{n.Started, n}, nil
 }
 
-func (*virtualWorld) directives(int, *Server, *place) [][2]string {
-	return [][2]string{{virtual.AllocatorThread, "no"}}
+func (w *virtualWorld) directives(_ int, s *Server, at *place) [][2]string {
+	list := [][2]string{{virtual.AllocatorThread, "no"}}
+	if w.hosts != nil {
+		list = append(list, s.announceDirectives(at.announced, at.bus)...)
+	}
+	return list
 }
 
-func (*virtualWorld) occupy(int, *place)   {}
 func (*virtualWorld) identify(int, string) {}
 func (*virtualWorld) carriesData() bool    { return true }
 func (w *virtualWorld) sever(a, b int)     { w.Sever(w.nodes[a], w.nodes[b], false) }

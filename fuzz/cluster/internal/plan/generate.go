@@ -21,8 +21,8 @@ type Options struct {
 
 // Means is what the servers allow besides their kinds of fault.
 type Means struct {
-	// Virtual is set if they run in virtual time, and Addresses if their nodes can move.
-	Virtual, Addresses bool
+	// Virtual is set if they run in virtual time, Addresses if their nodes can move, and IPs if also to other IP addresses.
+	Virtual, Addresses, IPs bool
 }
 
 // Sizes returns the number of nodes in the smallest and in the largest cluster that a schedule can have.
@@ -94,7 +94,7 @@ func Generate(seed uint64, opts Options, means Means) *sim.Schedule {
 		g.add(1000, &sim.Wait{})
 	}
 	if means.Addresses && g.Faults.Has(Kill) {
-		g.drawAddresses()
+		g.drawAddresses(means.IPs)
 	}
 	var config []string
 	for _, name := range slices.Sorted(maps.Keys(g.settings)) {

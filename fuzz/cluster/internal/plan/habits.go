@@ -12,15 +12,19 @@ import (
 const (
 	// addresses says which address a node gets at each restart. Without it, the node keeps its own.
 	addresses = "addresses"
-	// NewAddresses are those that no node has had.
+	// NewAddresses are ports that no node has had.
 	NewAddresses = "new"
-	// ReusedAddresses are those that other nodes have left, as long as there are any.
+	// ReusedAddresses are ports that other nodes have left, as long as there are any.
 	ReusedAddresses = "reused"
+	// NewIPs are IP addresses that no node has had. All nodes have the same ports.
+	NewIPs = "new-ip"
+	// SwappedIPs makes a node swap IP addresses with another that is down. If none is, it takes one that was left, or else a new one.
+	SwappedIPs = "swapped-ip"
 	// An operator who is hasty does not wait for the last change to be known everywhere.
 	operator, hasty = "operator", "hasty"
 )
 
-var habits = []Setting{{addresses, []string{NewAddresses, ReusedAddresses}}, {operator, []string{hasty}}}
+var habits = []Setting{{addresses, []string{NewAddresses, ReusedAddresses, NewIPs, SwappedIPs}}, {operator, []string{hasty}}}
 
 func setting(s *sim.Setup, name string) string {
 	for pair := range strings.SplitSeq(s.Config, ",") {
@@ -31,8 +35,16 @@ func setting(s *sim.Setup, name string) string {
 	return ""
 }
 
-// Addresses returns [NewAddresses], [ReusedAddresses], or "" if the nodes keep theirs.
+// Addresses returns [NewAddresses], [ReusedAddresses], [NewIPs], [SwappedIPs], or "" if the nodes keep theirs.
 func Addresses(s *sim.Setup) string { return setting(s, addresses) }
+
+// ChangesIPs reports whether the nodes move to other IP addresses, and not to other ports.
+func ChangesIPs(s *sim.Setup) bool { return Addresses(s) == NewIPs || Addresses(s) == SwappedIPs }
+
+// ReusesAddresses reports whether a node may come back at the address of another.
+func ReusesAddresses(s *sim.Setup) bool {
+	return Addresses(s) == ReusedAddresses || Addresses(s) == SwappedIPs
+}
 
 // IsHasty reports whether the operator goes on without waiting for the cluster.
 func IsHasty(s *sim.Setup) bool { return setting(s, operator) == hasty }
@@ -50,10 +62,15 @@ func Plainer(s sim.Setup) (list []sim.Setup) {
 	return list
 }
 
-// drawAddresses lets the nodes move in one schedule of four. All of them do so at once in the restart that ends a run.
-func (g *generator) drawAddresses() {
+// drawAddresses lets the nodes move in one schedule of four. All of them do so at once in the restart that ends a run. With ips, half
+// of those schedules change IP addresses. That is drawn last, so that a seed gives the same events either way.
+func (g *generator) drawAddresses(ips bool) {
 	const oneIn = 4
-	if g.IntN(oneIn) == 0 {
-		g.settings[addresses] = oneOf(g, NewAddresses, ReusedAddresses)
+	if g.IntN(oneIn) != 0 {
+		return
+	}
+	g.settings[addresses] = oneOf(g, NewAddresses, ReusedAddresses)
+	if ips && g.IntN(2) == 0 {
+		g.settings[addresses] = oneOf(g, NewIPs, SwappedIPs)
 	}
 }

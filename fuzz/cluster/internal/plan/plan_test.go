@@ -11,7 +11,7 @@ import (
 func TestGenerate(t *testing.T) {
 	for seed := range uint64(600) {
 		opts := Options{Shards: MinShards + int(seed%14), Replicas: int(seed%5) - 1, Faults: All &^ Faults(seed), Upgrade: seed%7 == 0}
-		means := Means{Virtual: seed%4 < 2, Addresses: seed%3 > 0}
+		means := Means{Virtual: seed%4 < 2, Addresses: seed%3 > 0, IPs: seed%3 > 1}
 		text, _ := Generate(seed, opts, means).MarshalText()
 		if again, _ := Generate(seed, opts, means).MarshalText(); !bytes.Equal(text, again) {
 			t.Fatalf("seed %d gives two schedules", seed)
@@ -25,7 +25,7 @@ func TestGenerate(t *testing.T) {
 			err = Validate(InRealTime(&s), opts.Faults)
 		}
 		isChurn := Light(&s.Setup) && !IsHasty(&s.Setup)
-		exceedsMeans := (s.Engine == Virtual) != means.Virtual || Addresses(&s.Setup) != "" && !means.Addresses
+		exceedsMeans := (s.Engine == Virtual) != means.Virtual || Addresses(&s.Setup) != "" && !means.Addresses || ChangesIPs(&s.Setup) && !means.IPs
 		if err != nil || Upgrades(&s) != opts.Upgrade || isChurn && Replicas(&s.Setup) != 1 || exceedsMeans {
 			t.Fatalf("%v\n%s", err, text)
 		}
@@ -57,7 +57,7 @@ func TestStorms(t *testing.T) {
 	var all []byte
 	var events, millis int64
 	for seed := range uint64(100) {
-		s := Generate(seed, Options{Shards: MinShards, Replicas: -1, Faults: All}, Means{Virtual: true, Addresses: true})
+		s := Generate(seed, Options{Shards: MinShards, Replicas: -1, Faults: All}, Means{Virtual: true, Addresses: true, IPs: true})
 		if IsHasty(&s.Setup) != (seed%stormPeriod != 0) {
 			t.Fatalf("seed %d has the settings %s", seed, s.Config)
 		}
@@ -69,7 +69,10 @@ func TestStorms(t *testing.T) {
 			}
 		}
 	}
-	for _, want := range []string{"before-persist", "after-persist", "after-sends", " cut ", " half-open ", " skew ", "addresses:new", "addresses:reused"} {
+	for _, want := range []string{
+		"before-persist", "after-persist", "after-sends", " cut ", " half-open ", " skew ",
+		"addresses:new,", "addresses:reused", "addresses:new-ip", "addresses:swapped-ip",
+	} {
 		if !bytes.Contains(all, []byte(want)) {
 			t.Errorf("no storm has %q", want)
 		}

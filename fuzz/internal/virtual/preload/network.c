@@ -1,5 +1,5 @@
 // This file replaces TCP by Unix sockets, which deliver at once and have no timers. The abstract name "WORLD/PORT" stands for that
-// port of 127.0.0.1, so every cluster has the same ports, and no way out.
+// port of 127.0.0.1, and "WORLD/PORT@NUMBER" for that of another IP address. So every cluster has the same ports, and no way out.
 #include "preload.h"
 
 #include <errno.h>
@@ -36,12 +36,15 @@ static struct name name_of(const char *text) {
     return name;
 }
 
-// listener_at keeps all hosts but 127.0.0.1 apart from the nodes.
+// listener_at matches viaName in link.go. All IPv6 addresses are one host, at which no node is.
 static struct name listener_at(const char *prefix, const struct sockaddr *address) {
     const struct sockaddr_in *in = (const struct sockaddr_in *)address;
     in_addr_t host = address->sa_family == AF_INET ? ntohl(in->sin_addr.s_addr) : INADDR_NONE;
     char text[32];
-    snprintf(text, sizeof text, "%s%d%s", prefix, ntohs(in->sin_port), host == INADDR_LOOPBACK || host == INADDR_ANY ? "" : "/elsewhere");
+    if (host == INADDR_LOOPBACK || host == INADDR_ANY)
+        snprintf(text, sizeof text, "%s%d", prefix, ntohs(in->sin_port));
+    else
+        snprintf(text, sizeof text, "%s%d@%u", prefix, ntohs(in->sin_port), host);
     return name_of(text);
 }
 
@@ -126,6 +129,8 @@ static int give_address(int result, const struct name *name, struct sockaddr *ou
         if (strncmp(text, VIA, strlen(VIA)) == 0)
             text += strlen(VIA);
         in.sin_port = htons((uint16_t)take_number(&text));
+        if (*text++ == '@')
+            in.sin_addr.s_addr = htonl((in_addr_t)take_number(&text));
         address = &in;
         size = sizeof in;
     }
