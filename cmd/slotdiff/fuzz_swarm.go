@@ -65,6 +65,9 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 			},
 			Engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
 				opts := swarm.Options{Describe: vocabulary.ForSwarm, File: file}
+				if env.Oracle == nil && file == "" && !env.Baseline.Predates().Has(checks.WrongInputs) {
+					opts.Describe = vocabulary.ForSwarmAlone
+				}
 				rules.New = fuzzing.ReferenceKind(env) == refkind.OtherBuild
 				if err := rules.Check(); err != nil {
 					return nil, fmt.Errorf("fuzz swarm: %w", err)

@@ -2,6 +2,7 @@ package vocabulary
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -26,6 +27,20 @@ func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*swarm.S
 			}
 		}
 		servers = append(servers, s)
+	}
+	return servers
+}
+
+// ForSwarmAlone is [ForSwarm] with each server's damaged payloads. It is for a campaign without a reference, which cannot run the sheets that have them.
+func ForSwarmAlone(ctx context.Context, drivers ...oracle.Driver) []*swarm.Server {
+	servers := ForSwarm(ctx, drivers...)
+	for _, s := range servers {
+		payloads := payloadsOf(ctx, s.Driver)
+		for _, name := range slices.Sorted(maps.Keys(payloads)) {
+			for _, damaged := range payloads[name].Damaged() {
+				s.Payloads = append(s.Payloads, damaged.Sealed())
+			}
+		}
 	}
 	return servers
 }

@@ -41,7 +41,8 @@ const (
 	ShortWaits
 	// AllInvariants goes on to the next invariant of a node after one that is known to be broken.
 	AllInvariants
-	// WrongInputs has the wrong counts that two builds get in the recorded sheets, and the trial of unsafe rows on the reference.
+	// WrongInputs has the wrong counts that two builds get in the recorded sheets, the trial of unsafe rows on the reference, and the
+	// damaged payloads of a swarm without a reference.
 	WrongInputs
 	// IPAddresses are the schedules of fuzz cluster in which nodes come back with other IP addresses.
 	IPAddresses

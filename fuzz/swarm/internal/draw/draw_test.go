@@ -28,7 +28,8 @@ func redis(without ...string) *drive.Server {
 		"maxmemory": {Default: "0"}, "port": {Default: "7000"}, "dbfilename": {Default: "dump.rdb"}, "lfu-log-factor": {Default: "10"},
 		"maxmemory-policy": {Default: "noeviction"}, "masteruser": {}, "masterauth": {}, "cluster-node-timeout": {Default: "15000"},
 		"appendonly": {Default: "no"}, "key-load-delay": {Default: "0"}, "loading-process-events-interval-bytes": {Default: "2097152"},
-	}}
+		checksPayloads: {Default: "no"},
+	}, Payloads: []string{"\x00\x03hi\xff"}}
 }
 
 // withFile lets clusters start with an append-only file.

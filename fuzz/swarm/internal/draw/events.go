@@ -34,6 +34,8 @@ type event struct {
 	loses, moves bool
 	// slow is set if it may wait for seconds, and virtual if only episodes in virtual time have it.
 	slow, virtual bool
+	// damages is set if it needs the damaged payloads, which only a campaign without a reference has.
+	damages bool
 	// add adds the event's steps, and the checks that it took effect.
 	add func(*episode)
 }

@@ -23,6 +23,10 @@ var clientEvents = []*event{
 	{name: "open-transaction", weight: 4, command: "multi", features: feature.Transactions, add: (*episode).openTransaction},
 	{name: "busy-script", weight: 4, most: 2, command: "eval", features: feature.Scripts, add: (*episode).busy},
 	{name: "client-pause", weight: 6, command: "client|unpause", add: (*episode).pauseClients},
+	{
+		name: "damaged-payload", weight: 3, command: "restore", features: feature.Transactions, allowed: setting(checksPayloads), damages: true,
+		add: (*episode).restoreDamaged,
+	},
 }
 
 // idleTimes are in milliseconds. They outlast the shortest timeouts and expiry times, the longer ones, and a tick of the server's timer.
@@ -97,6 +101,25 @@ func (e *episode) openTransaction() {
 	e.shows(`multi=\d`, e.ask(c.node, listing(c)...))
 	e.meanwhile()
 	e.add(c, trace.Do, "EXEC")
+}
+
+// checksPayloads is the directive without which Redis does not promise to survive a damaged payload.
+const checksPayloads = "sanitize-dump-payload"
+
+// restoreDamaged restores, dumps and deletes some damaged payloads. The transaction keeps other clients from turning the checks off in between,
+// and from seeing the values.
+func (e *episode) restoreDamaged() {
+	const key, payloads = trace.HotTag + "damaged", 32
+	c := e.visitor(e.serving)
+	e.add(c, trace.Queue, "MULTI")
+	e.add(c, trace.Queue, "CONFIG", "SET", checksPayloads, "yes")
+	for range payloads {
+		e.add(c, trace.Queue, "RESTORE", key, "0", pick(e, e.Target.Payloads...))
+		e.add(c, trace.Queue, "DUMP", key)
+		e.add(c, trace.Queue, "DEL", key)
+	}
+	e.add(c, trace.Do, "EXEC")
+	e.shows(`(?s)^\*\d+\r\n\+OK.*-ERR Bad data format`, e.mark(reach.Mark{}))
 }
 
 // A script that may have written cannot be killed, and spins for briefScript milliseconds. Any other runs until it is killed, or for

@@ -45,6 +45,33 @@ func TestCutBusCutsALink(t *testing.T) {
 	t.Error("no trace has the event")
 }
 
+// Only a server that is described for a campaign without a reference gets damaged payloads, and it must survive them.
+func TestDamagedPayloads(t *testing.T) {
+	t.Parallel()
+	token, node := reach.EventToken("damaged-payload"), oracletest.Bundled(t)
+	menuOf := func(s *drive.Server) *draw.Menu { return draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes[:1]}) }
+	if slices.Contains(menuOf(drive.NewServer(vocabulary.ForSwarm(t.Context(), node)[0])).Tokens(), token) {
+		t.Error("every campaign has the event")
+	}
+	s := drive.NewServer(vocabulary.ForSwarmAlone(t.Context(), node)[0])
+	seeds := &seedsByEvent{menu: menuOf(s), found: map[string][]uint64{}}
+	seed, ok := seeds.get(token, 0)
+	if !ok {
+		t.Fatal("no trace has the event")
+	}
+	tr, plan := seeds.menu.Trace(seed)
+	conn := tr.Steps[plan.Events[0].First].Conn
+	tr = tr.Without(func(step trace.Step) bool { return step.Conn != conn })
+	res, err := poolOf(t, s, nil).Run(t.Context(), tr, drive.Options{})
+	if err != nil || res.Violations != nil || !slices.Contains(reach.NewLedger(nil).Add(reach.Read(plan, res, s.Catalog)), token) {
+		t.Errorf("the node does not refuse them: %v, %v\n%s", res.Violations, err, tr.Text())
+	}
+	faulty := behindProxy(t, s, besides("RESTORE", func(s *session) { s.directly([]string{"SHUTDOWN", "NOSAVE"}) }))
+	if res, err = poolOf(t, faulty, nil).Run(t.Context(), tr, drive.Options{}); err != nil || res.Violations == nil || res.Violations[0].Check != drive.Crash {
+		t.Errorf("want the crash of a node that does not survive them: %v, %v", res.Violations, err)
+	}
+}
+
 // Each event gets the traces that begin with it. Their commands and directives may rightly keep it from its effect, so it has several.
 func TestEveryEventShowsItsEffect(t *testing.T) {
 	t.Run("real", func(t *testing.T) { testEvents(t, draw.OnlyReal) })
