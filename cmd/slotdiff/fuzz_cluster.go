@@ -18,7 +18,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/app/reporting"
-	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
@@ -151,7 +150,10 @@ func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campai
 	if c.engine, err = cluster.New(ctx, env, c.opts); err != nil {
 		return nil, fmt.Errorf("fuzz cluster: %w", err)
 	}
-	lost := slices.IndexFunc(c.engine.LeftOut, func(line string) bool { return !strings.HasPrefix(line, clock.LeftOut) })
+	lost := slices.IndexFunc(c.engine.LeftOut, func(line string) bool {
+		_, rest, _ := strings.Cut(line, " ")
+		return strings.HasPrefix(rest, "faults")
+	})
 	if lost >= 0 && fl.Changed("faults") && c.faults != "all" {
 		return nil, fmt.Errorf("fuzz cluster: --faults %s: %s", c.faults, c.engine.LeftOut[lost])
 	}

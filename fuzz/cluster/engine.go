@@ -59,8 +59,8 @@ type Engine struct {
 	register register.Register
 	// without are the features that some server lacks, so that all clients do the same.
 	without feature.Set
-	// LeftOut says which of the requested faults are skipped, and why there is no virtual time. lost are the faults that are skipped
-	// because of the target.
+	// LeftOut says which of the requested faults are skipped, in lines that begin with "KINDS faults", and why there is no virtual time or
+	// no change of IP addresses. lost are the faults that are skipped because of the target.
 	LeftOut []string
 	lost    []campaign.Lack
 	// means is what the schedules may use.
