@@ -42,11 +42,11 @@ func TestClusterSaysWhyTimeIsReal(t *testing.T) {
 	run(campaign+"--target cmd:./redis --baseline old.txt", 0, "virtual time, because the baseline predates it")
 }
 
-// Leaving them out is no reason to refuse the fault that the user has named.
+// Leaving them out is no reason to refuse the fault that the user has named. Under this seed, the episode meets no bug of Redis.
 func TestOlderBaselineLeavesOutNewIPAddresses(t *testing.T) {
 	t.Parallel()
 	dir, run := withRedis(t)
 	setuptest.Write(t, filepath.Join(dir, "old.txt"), "format 8\n")
-	run("fuzz cluster --oracle none --target cmd:./redis --faults kill --replicas 0 --execs 1 -v --baseline old.txt", 0,
+	run("fuzz cluster --oracle none --target cmd:./redis --faults kill --replicas 0 --seed 5 --execs 1 -v --baseline old.txt", 0,
 		"new IP addresses: the baseline predates them")
 }
