@@ -119,7 +119,7 @@ func printError(w io.Writer, err error) {
 
 // isClosedPipe reports whether an error says only that nobody reads the standard output any longer.
 func isClosedPipe(err error) bool {
-	switch err := err.(type) { //nolint:errorlint // this walks the tree, because any other error in it must still be printed
+	switch err := err.(type) { // this walks the tree, because any other error in it must still be printed
 	case *fs.PathError:
 		return err.Path == os.Stdout.Name() && errors.Is(err, syscall.EPIPE)
 	case interface{ Unwrap() error }:

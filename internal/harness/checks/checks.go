@@ -41,10 +41,13 @@ const (
 	ShortWaits
 	// AllInvariants goes on to the next invariant of a node after one that is known to be broken.
 	AllInvariants
-	// WrongInputs has the wrong counts that two builds get in the recorded sheets, and the trial of unsafe rows on the reference.
+	// WrongInputs has the wrong counts that two builds get in the recorded sheets, the trial of unsafe rows on the reference, and the
+	// damaged payloads of a swarm without a reference.
 	WrongInputs
 	// NewCommands are the commands and options of the reference that Redis 8.6 lacks, in fuzz commands.
 	NewCommands
+	// IPAddresses are the schedules of fuzz cluster in which nodes come back with other IP addresses.
+	IPAddresses
 )
 
 // OfTwoBuilds are the checks that only two builds get.
@@ -60,7 +63,7 @@ var added = []Set{
 	6: UsedState,
 	7: SwarmAnswers,
 	8: Packets | Storms | ShortWaits,
-	9: PacketMatrix | AllInvariants | WrongInputs | NewCommands,
+	9: PacketMatrix | AllInvariants | WrongInputs | NewCommands | IPAddresses,
 }
 
 // After returns the checks that came after a format.

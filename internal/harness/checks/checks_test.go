@@ -11,7 +11,7 @@ func TestEveryFormatHasItsRow(t *testing.T) {
 		t.Errorf("the table does not end at format %d", known.LatestFormat)
 	}
 	const later = NativeConf | Strict | FuzzFacts | Fields | Counts | Leaks | Inputs | Swarm | UsedState | SwarmAnswers | Packets | Storms | PacketMatrix | ShortWaits |
-		AllInvariants | WrongInputs | NewCommands
+		AllInvariants | WrongInputs | NewCommands | IPAddresses
 	if got := After(known.Format); got != later {
 		t.Errorf("format %d predates %b", known.Format, got)
 	}
