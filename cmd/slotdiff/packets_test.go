@@ -20,7 +20,7 @@ func TestRestOfAGateHasThePackets(t *testing.T) {
 	dir, run := withOtherDefaults(t, "")
 	const gate, omit = firstPackets + changedBuilds, evidence.ShippedVariable + "=omit"
 	run(gate+" --max-time 39s --out parts/first", 3, "fuzz bus had time for only 0 of its 1 episodes", omit)
-	run(gate+" --rest-of parts/first/latest --out parts/rest", 0, "fuzz bus ran 1 episodes with ", omit)
+	run(gate+" --rest-of parts/first/latest --out parts/rest", 0, "fuzz bus ran 1 episode with ", omit)
 	run("merge parts --out merged", 3, "missing shards", omit)
 	sum, err := evidence.ReadSummary(filepath.Join(dir, "merged", "latest"))
 	if err != nil || sum.LeftOut != nil || !sum.Outcomes.Has(outcome.InheritedUnsafe) {

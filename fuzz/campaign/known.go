@@ -41,7 +41,9 @@ func Known(lists []*known.Differences) func(cause.Cause, oracle.Identity) (strin
 }
 
 // Without applies the omit and hold lines for the target's version to env, and returns a line of explanation for each.
+// A campaign without a reference compares nothing, so its omit lines get no explanation.
 func (env *Env) Without(lists []*known.Differences, id oracle.Identity) (lines []string, err error) {
+	alone := env.Target != nil && env.Oracle == nil
 	for _, d := range lists {
 		if !d.Covers(id.Product, id.Version) {
 			continue
@@ -49,6 +51,9 @@ func (env *Env) Without(lists []*known.Differences, id oracle.Identity) (lines [
 		for _, e := range d.Omits {
 			env.Omit = env.Omit.Join(e.Omit)
 			env.Views = append(env.Views, e.Views...)
+			if alone {
+				continue
+			}
 			if !e.IsZero() {
 				lines = append(lines, fmt.Sprintf("packets are compared without %s: %s (%s:%d)", e.Omit, e.Reason, d.File, e.Line))
 			}

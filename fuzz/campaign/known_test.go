@@ -58,6 +58,10 @@ func TestWithout(t *testing.T) {
 	if env.Omit.Flags != bus.NodeFlags(0x1800) || !slices.Equal(env.Views, []string{"shards", "conf"}) || !env.Quirks.Holds() {
 		t.Errorf("%+v", env)
 	}
+	alone := Env{Target: struct{ oracle.Driver }{}}
+	if lines, err := alone.Without(lists, oracle.Identity{Product: "valkey", Version: "9.1.2"}); err != nil || !slices.Equal(lines, want[3:]) {
+		t.Errorf("a campaign without a reference says %q, %v; want only what it holds back", lines, err)
+	}
 	var other Env
 	if lines, err := other.Without(lists, oracle.Identity{Product: "valkey", Version: "8.1.1"}); err != nil || lines != nil ||
 		other.Views != nil || other.Quirks.Holds() {

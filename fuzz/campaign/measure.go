@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 )
 
 // Measure sums up one figure over the episodes that had it.
@@ -19,10 +21,10 @@ type Measure struct {
 func (t *Totals) writeMeasures(b *strings.Builder) {
 	for _, name := range slices.Sorted(maps.Keys(t.Measures)) {
 		m := t.Measures[name]
-		fmt.Fprintf(b, "%s: mean %.1f, max %.1f in %d episodes\n", name, m.Sum/float64(m.Episodes), m.Max, m.Episodes)
+		fmt.Fprintf(b, "%s: mean %.1f, max %.1f in %s\n", name, m.Sum/float64(m.Episodes), m.Max, plural.Of(m.Episodes, "episode"))
 	}
 	for _, text := range slices.Sorted(maps.Keys(t.Remarks)) {
-		fmt.Fprintf(b, "in %d episodes %s\n", t.Remarks[text], text)
+		fmt.Fprintf(b, "in %s %s\n", plural.Of(t.Remarks[text], "episode"), text)
 	}
 }
 

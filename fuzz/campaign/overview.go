@@ -12,6 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
@@ -43,7 +44,8 @@ func (s *Summary) overview() *overview.Campaign {
 	}
 	for _, share := range s.Shares {
 		spent := (time.Duration(share.TookMS) * time.Millisecond).Round(time.Second)
-		o.Fuzzers = append(o.Fuzzers, overview.Fuzzer{Name: share.Engine, Work: cmp.Or(share.LeftOut, fmt.Sprintf("%d episodes in %s", share.Episodes, spent))})
+		work := fmt.Sprintf("%s in %s", plural.Of(share.Episodes, "episode"), spent)
+		o.Fuzzers = append(o.Fuzzers, overview.Fuzzer{Name: share.Engine, Work: cmp.Or(share.LeftOut, work)})
 	}
 	for _, c := range s.Coverage {
 		met := c.Reached
@@ -103,7 +105,7 @@ func (s *Summary) leftOut() (lines []string) {
 
 // DescribeUnexamined returns [Summary].Unexamined as a phrase.
 func (s *Summary) DescribeUnexamined() string {
-	return fmt.Sprintf("the other differences in %d episodes: the builds are far apart, so only the first changes are listed", s.Unexamined)
+	return fmt.Sprintf("the other differences in %s: the builds are far apart, so only the first changes are listed", plural.Of(s.Unexamined, "episode"))
 }
 
 // DescribeAvoided returns [Summary].Avoided as a phrase.
@@ -126,7 +128,7 @@ func (s *Summary) details() []string {
 		fmt.Fprintf(&b, "%d streams ended early: both sides deviated from the fuzzer's model in the same way\n", t.Cut)
 	}
 	if t.Abandoned > 0 {
-		fmt.Fprintf(&b, "%d episodes were given up because the machine was too busy for the reference as well\n", t.Abandoned)
+		fmt.Fprintf(&b, "gave up %s because the machine was too busy for the reference as well\n", plural.Of(t.Abandoned, "episode"))
 	}
 	if t.Flaky > 0 {
 		fmt.Fprintf(&b, "an earlier release has ignored %d differences that did not reproduce\n", t.Flaky)
@@ -151,7 +153,7 @@ const (
 	maxName    = 60
 )
 
-// writeExcuses counts the answers that masks, the reference's own variation, its bugs and the baseline have excused.
+// writeExcuses counts the answers that masks, the reference's own variation, its bugs and the baseline have excused. A count of zero gets no line.
 func (s *Summary) writeExcuses(b *strings.Builder) {
 	varies, bugs, accepted := map[string]uint64{}, map[string]uint64{}, map[string]uint64{}
 	maps.Copy(bugs, s.Totals.Bugs)
@@ -166,10 +168,12 @@ func (s *Summary) writeExcuses(b *strings.Builder) {
 			varies[g.Cause] += n
 		}
 	}
-	fmt.Fprintf(b, "excused by masks: %d answers\n", s.Totals.Masked)
+	if s.Totals.Masked > 0 {
+		fmt.Fprintf(b, "excused by masks: %d answers\n", s.Totals.Masked)
+	}
 	writeCounts(b, "seen to vary on the reference", "answers", varies)
-	fmt.Fprintf(b, "excused by bugs of the reference: %s\n", counts("answers", bugs))
-	fmt.Fprintf(b, "excused by the baseline: %s\n", counts("answers", accepted))
+	writeCounts(b, "excused by bugs of the reference", "answers", bugs)
+	writeCounts(b, "excused by the baseline", "answers", accepted)
 }
 
 func writeCounts(b *strings.Builder, what, unit string, byName map[string]uint64) {
@@ -188,9 +192,6 @@ func counts(unit string, byName map[string]uint64) string {
 		} else if i == namesShown {
 			parts = append(parts, fmt.Sprintf("%d more kinds", len(byName)-i))
 		}
-	}
-	if parts == nil {
-		return "0 " + unit
 	}
 	return fmt.Sprintf("%d %s (%s)", total(byName), unit, strings.Join(parts, "; "))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 )
@@ -197,9 +198,9 @@ func (p *progress) turn(engine string) {
 // String returns the status as one line.
 func (s Status) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s  %d episodes, %d commands, %d packets, %.0f/s, %d tokens",
+	fmt.Fprintf(&b, "%s  %s, %d commands, %d packets, %.0f/s, %d tokens",
 		(time.Duration(s.TookMS) * time.Millisecond).Round(time.Second),
-		s.Episodes, s.Commands, s.Packets, s.Rate, s.Tokens)
+		plural.Of(s.Episodes, "episode"), s.Commands, s.Packets, s.Rate, s.Tokens)
 	sep := "; findings: "
 	for _, k := range cause.Kinds() {
 		if n := s.Findings[k]; n > 0 {

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -66,7 +67,7 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 	run := &evidence.Summary{
 		SchemaVersion: evidence.SchemaVersion, PacketID: s.PacketID, SuiteID: contract.SuiteE2E, RunID: filepath.Base(s.Dir),
 		Command:    "fuzz " + s.Engine,
-		Meaning:    fmt.Sprintf("%s: %d episodes, %d commands and %d packets of seed %d.", sides, t.Episodes, t.Commands, t.Packets, s.Seed),
+		Meaning:    fmt.Sprintf("%s: %s, %d commands and %d packets of seed %d.", sides, plural.Of(t.Episodes, "episode"), t.Commands, t.Packets, s.Seed),
 		DurationMS: s.TookMS, Interrupted: s.Interrupted || len(s.Missing) > 0, Live: true, Witness: s.Oracle,
 		Counts: map[verdict.Verdict]int{}, ExitCode: s.ExitCode, Outcomes: s.Outcomes, Policy: s.Policy,
 		Builds: s.builds(), Campaign: s.overview(), LeftOut: s.leftOut(),

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
@@ -114,23 +115,16 @@ func suiteOverview(s *Summary) string {
 	var b strings.Builder
 	for i := range s.Causes {
 		c := &s.Causes[i]
-		fmt.Fprintf(&b, "%s (%s), %s: %s\n", c.Kind, causekey.SeverityOf(c.Cause), plural(c.Count, "case"), c.Title)
+		fmt.Fprintf(&b, "%s (%s), %s: %s\n", c.Kind, causekey.SeverityOf(c.Cause), plural.Of(c.Count, "case"), c.Title)
 		if c.Known != "" {
 			fmt.Fprintf(&b, "  known   %s\n", c.Known)
 		}
 		fmt.Fprintf(&b, "  replay  %s\n", c.ReplayCmd)
 	}
 	if len(s.NotRun) > 0 {
-		fmt.Fprintf(&b, "%s not run: %s\n", plural(len(s.NotRun), "case"), strings.Join(s.NotRun, " "))
+		fmt.Fprintf(&b, "%s not run: %s\n", plural.Of(len(s.NotRun), "case"), strings.Join(s.NotRun, " "))
 	}
 	return b.String()
-}
-
-func plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }
 
 func seconds(ms int64) string { return fmt.Sprintf("%d.%03d", ms/1000, ms%1000) }

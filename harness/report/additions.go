@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
@@ -51,7 +52,7 @@ func additions(s *evidence.Summary) (byKind map[string][]string, fails bool) {
 func additionLines(s *evidence.Summary, quote func(string) string) (lines []string) {
 	byKind, fails := additions(s)
 	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
-		lines = append(lines, fmt.Sprintf("%s: %s.", plural(len(byKind[kind]), "new "+kind), strings.Join(firstItems(byKind[kind], maxAlso, quote), ", ")))
+		lines = append(lines, fmt.Sprintf("%s: %s.", plural.Of(len(byKind[kind]), "new "+kind), strings.Join(firstItems(byKind[kind], maxAlso, quote), ", ")))
 	}
 	if fails && refkind.OfStored(s.Oracle, s.Policy) == refkind.OtherBuild {
 		lines = append(lines, quote("--allow-additions")+" lets new commands, directives and fields pass.")

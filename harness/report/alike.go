@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -71,7 +72,7 @@ func (f *finding) alike() string {
 	case len(names) > 1:
 		return strings.Join(names[1:], ", ")
 	case others > 0:
-		return plural(others, "other difference") + " of this kind"
+		return plural.Of(others, "other difference") + " of this kind"
 	}
 	return ""
 }

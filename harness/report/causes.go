@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -263,7 +264,8 @@ func conclusion(s *evidence.Summary, list []finding) string {
 		{"crash or hang of the target", "crashes and hangs of the target", func(f *finding) bool { return f.fatal }},
 		{"missing feature", "missing features", func(f *finding) bool { return f.evidence != "" }},
 		{"set-up failure", "set-up failures", func(f *finding) bool { return f.notRun && f.evidence == "" && !f.isAddition() }},
-		{difference, difference + "s", (*finding).isDifference},
+		{difference, difference + "s", func(f *finding) bool { return f.isDifference() && f.word() != outcome.WordInherited }},
+		{"inherited bug", "inherited bugs", func(f *finding) bool { return f.isDifference() && f.word() == outcome.WordInherited }},
 		{"fault of the reference", "faults of the reference", func(f *finding) bool { return f.class == verdict.OracleFault }},
 		{unclear, unclear + "s", func(f *finding) bool { return f.class == verdict.Unknown }},
 	} {
@@ -282,7 +284,7 @@ func conclusion(s *evidence.Summary, list []finding) string {
 		}
 	}
 	if n := countAdditions(list); n > 0 {
-		parts = append(parts, plural(n, "addition"))
+		parts = append(parts, plural.Of(n, "addition"))
 	}
 	if s.Campaign != nil {
 		return strings.Join(parts, ", ")

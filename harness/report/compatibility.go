@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
@@ -53,11 +54,11 @@ func compatibilityOf(s *evidence.Summary) *compatibility {
 	}
 	lacks := missingFeatures(s)
 	add(!s.Live, "The reference's answers are recorded ones.")
-	add(true, "The run had %s, of which %d could not be compared.", plural(len(s.Cases)+len(s.NotRun), "case"), casesByWord(s)[outcome.WordNotCompared])
-	add(s.Unselected > 0, "It is a selection, which leaves out %s.", plural(s.Unselected, "built-in case"))
-	add(s.Progress.KeptCases > 0, "The results of %s come from earlier runs, and so perhaps from earlier builds.", plural(s.Progress.KeptCases, "other case"))
+	add(true, "The run had %s, of which %d could not be compared.", plural.Of(len(s.Cases)+len(s.NotRun), "case"), casesByWord(s)[outcome.WordNotCompared])
+	add(s.Unselected > 0, "It is a selection, which leaves out %s.", plural.Of(s.Unselected, "built-in case"))
+	add(s.Progress.KeptCases > 0, "The results of %s come from earlier runs, and so perhaps from earlier builds.", plural.Of(s.Progress.KeptCases, "other case"))
 	add(lacks != nil, "Missing features: %s.", strings.Join(lacks, ", "))
-	add(c.All.Unreached > 0, "A missing feature or an earlier difference kept the target from giving %s; that counts against it.", plural(c.All.Unreached, "answer"))
+	add(c.All.Unreached > 0, "A missing feature or an earlier difference kept the target from giving %s; that counts against it.", plural.Of(c.All.Unreached, "answer"))
 	add(true, "A difference counts even if a baseline accepts it.")
 	add(c.All.Skipped > 0, "So do the %d answers in the cases that the baseline skips.", c.All.Skipped)
 	c.caveats = caveatsOf(s, lacks)
@@ -71,13 +72,13 @@ func caveatsOf(s *evidence.Summary, lacks []string) (caveats []string) {
 		caveats = append(caveats, "selected cases")
 	}
 	if n := countUnscored(s); n > 0 {
-		caveats = append(caveats, plural(n, "case")+" left out")
+		caveats = append(caveats, plural.Of(n, "case")+" left out")
 	}
 	if s.Progress.KeptCases > 0 {
 		caveats = append(caveats, "partly from earlier runs")
 	}
 	if lacks != nil {
-		caveats = append(caveats, plural(len(lacks), "feature")+" missing")
+		caveats = append(caveats, plural.Of(len(lacks), "feature")+" missing")
 	}
 	return caveats
 }

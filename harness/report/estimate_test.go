@@ -29,3 +29,17 @@ func TestTimeLeft(t *testing.T) {
 		}
 	}
 }
+
+func TestNoTimeLeftIsGivenWhileTheLastCaseIsSlow(t *testing.T) {
+	const total, done = 100, 99
+	var p pace
+	for n := range done + 1 {
+		p.note(time.Duration(n)*time.Second, n)
+	}
+	if _, ok := p.left(101*time.Second, done, total); !ok {
+		t.Error("two seconds after a case has ended, there is no estimate")
+	}
+	if left, ok := p.left(2*time.Minute, done, total); ok {
+		t.Errorf("no case has ended for 21s, but the estimate is %v", left)
+	}
+}

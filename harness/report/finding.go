@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -37,9 +38,9 @@ func (f *finding) headline() string {
 // extent is "7 cases".
 func (f *finding) extent() string {
 	if f.ofCampaign {
-		return plural(f.count, "finding")
+		return plural.Of(f.count, "finding")
 	}
-	return plural(f.count, "case")
+	return plural.Of(f.count, "case")
 }
 
 // at locates the first occurrence by case name, for users who do not have the file: "redirect/moved, line 53".
@@ -48,13 +49,6 @@ func (f *finding) at() string {
 		return fmt.Sprintf("%s, line %d", f.first.Case, step.Line)
 	}
 	return f.first.Case
-}
-
-func plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }
 
 // unfinished says which selected cases did not run, and why. It is empty if the run was complete.
@@ -73,7 +67,7 @@ func unfinished(s *evidence.Summary) string {
 		return why + ": " + openText(s.Open)
 	}
 	const shown = 10
-	text := fmt.Sprintf("%s: %s not run: %s", why, plural(len(s.NotRun), "case"), strings.Join(s.NotRun[:min(shown, len(s.NotRun))], ", "))
+	text := fmt.Sprintf("%s: %s not run: %s", why, plural.Of(len(s.NotRun), "case"), strings.Join(s.NotRun[:min(shown, len(s.NotRun))], ", "))
 	if more := len(s.NotRun) - shown; more > 0 {
 		text += fmt.Sprintf(" and %d more, see not_run in summary.json", more)
 	}

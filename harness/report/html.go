@@ -39,7 +39,7 @@ func pageFile(name string) string {
 // buttons.
 func HTML(s *evidence.Summary) ([]byte, error) {
 	var b bytes.Buffer
-	if err := page().Execute(&b, newPage(s)); err != nil {
+	if err := page().Execute(&b, newPage(withoutFixesInControl(s))); err != nil {
 		return nil, fmt.Errorf("report: %w", err)
 	}
 	return b.Bytes(), nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -24,6 +25,7 @@ const maxWords = 80
 
 // Markdown renders a run for a pull request or a CI job summary: the result, what fails the run, and what was compared. The rest is folded.
 func Markdown(s *evidence.Summary) ([]byte, error) {
+	s = withoutFixesInControl(s)
 	m := &markdown{Summary: s}
 	fmt.Fprintf(m, "## slotdiff %s: %s\n", s.Command, strings.TrimSuffix(summaryTitle(s)+"; "+prose(obstacle(s)), "; ")+clockWarning(s))
 	var fresh, added, open []finding
@@ -158,8 +160,8 @@ func (m *markdown) compared() string {
 	if !m.Live {
 		text += ", as recorded"
 	}
-	text += fmt.Sprintf(": %d of %s compared, in %s", steps.Total()-steps.Of(outcome.KindNotCompared), plural(steps.Total(), "step"),
-		plural(len(m.Cases), "case"))
+	text += fmt.Sprintf(": %d of %s compared, in %s", steps.Total()-steps.Of(outcome.KindNotCompared), plural.Of(steps.Total(), "step"),
+		plural.Of(len(m.Cases), "case"))
 	if m.Shard != "" {
 		text += " of shard " + m.Shard
 	}
@@ -222,14 +224,14 @@ func (m *markdown) ruled(title, meaning string, fixed bool) {
 			break
 		}
 		if r.Title == outcome.Shipped {
-			fmt.Fprintf(m, "- In %s, %s; %s.\n", plural(len(r.Cases), "case"), r.Title, prose(howToShow))
+			fmt.Fprintf(m, "- In %s, %s; %s.\n", plural.Of(len(r.Cases), "case"), r.Title, prose(howToShow))
 			continue
 		}
 		c := r.Cases[0]
 		if m.Campaign != nil {
 			fmt.Fprintf(m, "- %s, seen %s.", code(r.Title), prose(c.About))
 		} else {
-			fmt.Fprintf(m, "- %s, in %s. %s", code(r.Title), plural(len(r.Cases), "case"), prose(c.About))
+			fmt.Fprintf(m, "- %s, in %s. %s", code(r.Title), plural.Of(len(r.Cases), "case"), prose(c.About))
 		}
 		if _, step := c.FirstBad(); step != nil && step.Line > 0 {
 			fmt.Fprintf(m, " At %s.", code(step.Text))

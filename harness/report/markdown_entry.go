@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
@@ -52,7 +53,7 @@ func (m *markdown) entry(number string, f *finding, open bool) {
 	phase, step := f.step()
 	others, fold := f.others(), "Steps and replay"
 	if others != nil {
-		fold = fmt.Sprintf("Steps, replay and %s", plural(len(others), "related difference"))
+		fold = fmt.Sprintf("Steps, replay and %s", plural.Of(len(others), "related difference"))
 	}
 	fold = fmt.Sprintf("\n%s<details><summary>%s</summary>\n", indent, fold)
 	if !open {
@@ -168,7 +169,7 @@ func (f *finding) others() (lines []string) {
 	}
 	slices.Sort(alike)
 	if alike = slices.Compact(alike); alike != nil {
-		lines = slices.Insert(lines, 0, fmt.Sprintf("Likewise %s: %s", plural(len(alike), "command"), prose(strings.Join(alike, ", "))))
+		lines = slices.Insert(lines, 0, fmt.Sprintf("Likewise %s: %s", plural.Of(len(alike), "command"), prose(strings.Join(alike, ", "))))
 	}
 	if missing != nil {
 		lines = append(lines, strings.Join(missing, ", "))

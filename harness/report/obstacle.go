@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
@@ -58,5 +59,5 @@ func obstacle(s *evidence.Summary) string {
 		return ""
 	}
 	worst := slices.MaxFunc(slices.Sorted(maps.Keys(cases)), func(a, b string) int { return cmp.Or(ofClients[a]-ofClients[b], cases[a]-cases[b]) })
-	return fmt.Sprintf("for %s that could not be compared, %s", plural(cases[worst], "case"), safetext.Ellipsis(visible(example[worst]), maxHeadline))
+	return fmt.Sprintf("for %s that could not be compared, %s", plural.Of(cases[worst], "case"), safetext.Ellipsis(visible(example[worst]), maxHeadline))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -69,7 +70,7 @@ func asides(s *evidence.Summary) (out []fact) {
 			name = "fixed"
 		}
 		if n := len(r.Cases); r.Title == outcome.Shipped {
-			where = plural(n, "case") + "; " + howToShow
+			where = plural.Of(n, "case") + "; " + howToShow
 		} else if s.Campaign != nil {
 			where = visible(r.Cases[0].About)
 		} else if n > 1 {
@@ -86,6 +87,22 @@ func asides(s *evidence.Summary) (out []fact) {
 // isControl reports whether the reference was run against itself.
 func isControl(s *evidence.Summary) bool {
 	return s.Command == "control" || s.Campaign != nil && s.Campaign.Control
+}
+
+// withoutFixesInControl returns the summary as people should read it. In a control both sides run the reference, so a failure of one side
+// is not "fixed" on the other. Without its ruling, such a case reads as unclear. s itself is not changed.
+func withoutFixesInControl(s *evidence.Summary) *evidence.Summary {
+	if !isControl(s) {
+		return s
+	}
+	shown := *s
+	shown.Cases = slices.Clone(s.Cases)
+	for i := range shown.Cases {
+		if c := &shown.Cases[i]; c.Ruling == outcome.Fixed && c.Verdict == verdict.OracleFault {
+			c.Ruling = ""
+		}
+	}
+	return &shown
 }
 
 // switchAdvice says if --new would turn the run green.
@@ -137,20 +154,23 @@ func asidesText(s *evidence.Summary, retried, verbose bool) string {
 	return b.String()
 }
 
-// countsText has the lines that count comparisons for scripts. Only -v names the outcomes.
-func countsText(s *evidence.Summary, opts Options) string {
+// scriptsHeading sets the lines for scripts apart from the result, because they count in other words, such as "pass" for "same".
+const scriptsHeading = "counts for scripts:"
+
+// scriptLines returns the lines that count steps and cases for scripts. Their words must not change. Only -v names the outcomes.
+func scriptLines(s *evidence.Summary, opts Options) []string {
 	if !opts.forScripts() {
-		return ""
+		return nil
 	}
 	format := outcome.Tally.Brief
 	if opts.Verbose {
 		format = outcome.Tally.String
 	}
-	var b strings.Builder
+	lines := []string{faint.Render(scriptsHeading)}
 	for _, f := range counted(s, factsForScripts, format) {
-		b.WriteString(faint.Render(f.Name+": "+f.Value) + "\n")
+		lines = append(lines, faint.Render(f.Name+": "+f.Value))
 	}
-	return b.String()
+	return append(lines, Tally(s))
 }
 
 // whyNotCompared counts the steps, final states and facts that were not compared, by reason.

@@ -9,6 +9,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
@@ -37,7 +38,7 @@ func progressText(s *evidence.Summary, opts Options) string {
 			changes = changes[:min(len(changes), maxChanges)]
 		}
 		for _, c := range changes {
-			where := " (" + plural(len(c.Cases), "case") + ")"
+			where := " (" + plural.Of(len(c.Cases), "case") + ")"
 			fmt.Fprintln(&b, ansi.Truncate(fmt.Sprintf("  %s: %s", trend, visible(firstLine(c.Title))), opts.lineWidth()-len(where), "…")+where)
 		}
 	}

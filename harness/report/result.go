@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
@@ -30,9 +31,9 @@ const maxLeftOut = 4
 
 // resultText says how a run has ended, what it has tested and left out, and what to do next. Scripts read the lines that follow that.
 func resultText(s *evidence.Summary, list []finding, dir string, opts Options) string {
-	duration, tally := "", Tally(s)
-	if !opts.forScripts() {
-		duration, tally = ", in "+took(s.DurationMS), ""
+	duration := ""
+	if !opts.forScripts() { // otherwise the lines for scripts have it
+		duration = ", in " + took(s.DurationMS)
 	}
 	lines := []string{
 		style[worst(s)].Bold(true).Render(fmt.Sprintf("result: %s (exit code %d)%s", visible(ending(s, list)), s.ExitCode, clockWarning(s))),
@@ -54,7 +55,8 @@ func resultText(s *evidence.Summary, list []finding, dir string, opts Options) s
 	for _, line := range s.Bugs.Joined {
 		lines = append(lines, visible(line))
 	}
-	lines = append(lines, tally, s.Bugs.Headline)
+	lines = append(lines, scriptLines(s, opts)...)
+	lines = append(lines, s.Bugs.Headline)
 	if len(list) > 0 {
 		lines = append(lines, conclusion(s, list))
 	} else if s.Campaign != nil && s.Campaign.Incomplete == "" && s.ExitCode == outcome.ExitOK {
@@ -106,8 +108,15 @@ func ending(s *evidence.Summary, list []finding) string {
 		return word + ": a failure did not repeat"
 	case hasTooManyRare(s, list):
 		return word + ": too many differences did not repeat"
+	case s.ExitCode == outcome.ExitDifferent && allInherited(list):
+		return word + ": the target has a bug that the reference has too"
 	}
 	return word
+}
+
+// allInherited reports whether there are findings, and both servers show each of them.
+func allInherited(list []finding) bool {
+	return len(list) > 0 && !slices.ContainsFunc(list, func(f finding) bool { return f.word() != outcome.WordInherited })
 }
 
 // hasTooManyRare reports whether a campaign is inconclusive for differences of which each alone would pass.
@@ -153,9 +162,9 @@ func tested(s *evidence.Summary) string {
 
 // amount is "12 cases: 11 same, 1 changed".
 func amount(s *evidence.Summary) string {
-	all, counts := plural(len(s.Cases)+len(s.NotRun), "case"), casesByWord(s)
+	all, counts := plural.Of(len(s.Cases)+len(s.NotRun), "case"), casesByWord(s)
 	if s.Campaign != nil {
-		all, counts = plural(s.Outcomes.Steps.Total(), "input"), s.Outcomes.Steps.ByWord()
+		all, counts = plural.Of(s.Outcomes.Steps.Total(), "input"), s.Outcomes.Steps.ByWord()
 	}
 	return strings.TrimSuffix(all+": "+counts.String(), ": ")
 }
@@ -175,7 +184,7 @@ func leftOut(s *evidence.Summary) []string {
 		}
 	}
 	for _, reason := range mostFirst(cases) {
-		lines = append(lines, plural(cases[reason], "case")+": "+reason)
+		lines = append(lines, plural.Of(cases[reason], "case")+": "+reason)
 	}
 	return lines
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
@@ -96,4 +97,33 @@ func TestInconclusiveCampaignWithoutFindingsSaysWhy(t *testing.T) {
 	night.ExitCode = outcome.ExitInconclusive
 	night.Outcomes.Steps.Add(outcome.Unconfirmed, 1)
 	contains(t, endOf(t, night, Options{}), "result: inconclusive: too many differences did not repeat", "--times 20")
+}
+
+func TestLinesForScriptsStandTogetherAtTheEnd(t *testing.T) {
+	s := sample()
+	s.Outcomes.Steps, s.Outcomes.Ends = outcome.Tally{outcome.Equal: 1}, outcome.Tally{outcome.Equal: 1}
+	people, scripts, _ := strings.Cut(endOf(t, s, Options{}), scriptsHeading+"\n")
+	contains(t, people, "result: ", "tested: ", "next: ")
+	if want := regexp.MustCompile(`^steps: 1: 1 equal\nfinal states: 1: 1 equal\n1 pass, .*\n.* cases\nreport: .*\n$`); !want.MatchString(scripts) {
+		t.Errorf("the lines for scripts are\n%s", scripts)
+	}
+}
+
+func TestAControlFixesNothing(t *testing.T) {
+	c := evidence.CaseEntry{Case: "a", Verdict: verdict.OracleFault, Ruling: outcome.Fixed, Cause: "a step has timed out"}
+	c.Outcomes.Steps = outcome.Tally{outcome.Fixed: 1}
+	s := &evidence.Summary{Command: "control", Live: true, ExitCode: outcome.ExitInconclusive, Cases: []evidence.CaseEntry{c}}
+	text := endOf(t, s, Options{Live: true})
+	contains(t, text, "1 case: 1 unclear", "next: replay what is unclear")
+	if strings.Contains(strings.ToLower(text), "fixed") || strings.Contains(text, "only the reference") {
+		t.Error(text)
+	}
+	s.Command = "run"
+	contains(t, endOf(t, s, Options{Live: true}), "1 case: 1 fixed")
+}
+
+func TestAnInheritedBugIsNotCalledAChange(t *testing.T) {
+	s, c := greenNight(), evidence.CaseEntry{Case: "a", Verdict: verdict.Fail, Ruling: outcome.InheritedUnsafe, Cause: "a reply is missing"}
+	s.ExitCode, s.Cases = outcome.ExitDifferent, []evidence.CaseEntry{c}
+	contains(t, endOf(t, s, Options{}), "INHERITED", "result: failed: the target has a bug that the reference has too", "\n1 inherited bug\n")
 }

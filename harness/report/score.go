@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
@@ -38,7 +39,7 @@ func next(sum *evidence.Summary, s evidence.Score) string {
 	if s.Next == "" || sum.BetweenReleases() {
 		return ""
 	}
-	return fmt.Sprintf("%s (%s)", ansi.Truncate(visible(toImplement(sum, s.Next)), maxCause, "…"), plural(s.NextCases, "case"))
+	return fmt.Sprintf("%s (%s)", ansi.Truncate(visible(toImplement(sum, s.Next)), maxCause, "…"), plural.Of(s.NextCases, "case"))
 }
 
 // toImplement names a cause for the one who has to fix it.
@@ -56,25 +57,12 @@ func toImplement(sum *evidence.Summary, cause string) string {
 	return key.Name()
 }
 
-// scoreText is the score as a table for the terminal. It says little about two builds, so there it takes -v.
+// scoreText is the table of profiles for a terminal or a log. It counts in the words of the result, and adds up to the line "tested:".
+// The table says little about two builds, so with --new it takes -v.
 func scoreText(s *evidence.Summary, opts Options) string {
 	if !scored(s) || refkind.OfStored(s.Oracle, s.Policy) == refkind.OtherBuild && !opts.Verbose {
 		return ""
 	}
-	if !opts.forScripts() {
-		return scoreInWords(s, opts.lineWidth())
-	}
-	const row = "%-9s  %6v  %6v  %5v  %7v  %s"
-	var b strings.Builder
-	b.WriteString(faint.Render(strings.TrimSpace(fmt.Sprintf(row, "profile", "passed", "failed", "known", "not run", nextHeading(s)))) + "\n")
-	for _, p := range s.Profiles {
-		b.WriteString(strings.TrimRight(fmt.Sprintf(row, p.Profile, p.Passed, p.Failed, p.Known, p.NotRun, next(s, p)), " ") + "\n")
-	}
-	return b.String() + "\n"
-}
-
-// scoreInWords is the score with the words of the result in place of verdicts.
-func scoreInWords(s *evidence.Summary, width int) string {
 	const longestProfile = 9
 	rows, words, heading := scoreRows(s), wordsIn(s), profileHeading(s)
 	line := func(name string, cell func(outcome.Word) any, next string) string {
@@ -82,7 +70,7 @@ func scoreInWords(s *evidence.Summary, width int) string {
 		for _, w := range words {
 			cells = append(cells, fmt.Sprintf("%*v", len(w), cell(w)))
 		}
-		return ansi.Truncate(strings.TrimSpace(strings.Join(append(cells, next), "  ")), width, "…")
+		return ansi.Truncate(strings.TrimSpace(strings.Join(append(cells, next), "  ")), opts.lineWidth(), "…")
 	}
 	lines := []string{faint.Render(line(heading, func(w outcome.Word) any { return w }, nextHeading(s)))}
 	for _, row := range rows {
@@ -122,6 +110,10 @@ type scoreView struct {
 // ProfileHeading is [profileHeading].
 func (p *pageData) ProfileHeading() string { return profileHeading(p.Summary) }
 
+// otherRow names the row for cases without a profile. A stopped run knows no profile for the cases that it did not start.
+const otherRow = "other"
+
+// scoreRows has a row for each profile. Every case of the run is in exactly one row.
 func scoreRows(s *evidence.Summary) (rows []scoreView) {
 	for _, p := range s.Profiles {
 		row := scoreView{tally{Name: p.Profile}, next(s, p)}
@@ -131,6 +123,18 @@ func scoreRows(s *evidence.Summary) (rows []scoreView) {
 			}
 		}
 		rows = append(rows, row)
+	}
+	other := scoreView{tally: tally{Name: otherRow}}
+	for i := range s.Cases {
+		if c := &s.Cases[i]; !slices.ContainsFunc(s.Profiles, func(p evidence.Score) bool { return p.Profile == c.Profile }) {
+			other.count(wordOf(c))
+		}
+	}
+	for range s.NotRun {
+		other.count(outcome.WordNotCompared)
+	}
+	if len(other.Counts) > 0 {
+		rows = append(rows, other)
 	}
 	return rows
 }
@@ -145,7 +149,7 @@ func (f *finding) markNotRun(e *evidence.CauseEntry) {
 	}
 	f.notRun = true
 	if e.Kind == verdict.Lacks {
-		f.title, f.evidence = fmt.Sprintf("%s: %s", e.Cause, plural(e.Count, "case")), e.Title
+		f.title, f.evidence = fmt.Sprintf("%s: %s", e.Cause, plural.Of(e.Count, "case")), e.Title
 	} else {
 		f.title = "set-up fails: " + e.Title
 	}

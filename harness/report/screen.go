@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -88,8 +89,27 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 		b.WriteString(ansi.Truncate(text, width, "…") + "\n")
 	}
 	if len(shown) > 0 {
+		if !opts.Live || cmp.Or(opts.Height, 100)-otherLines-len(shown) >= exampleLines {
+			b.WriteString(shown[0].example(width))
+		}
 		fmt.Fprintf(b, "replay the first: %s\n", shown[0].first.ReplayCmd)
 	}
+}
+
+// exampleLines is the height of [finding.example].
+const exampleLines = 3
+
+// example shows the step and both answers of the first row of a table, whose own line may cut them off. It is empty for a finding that is
+// not a wrong answer in a case.
+func (f *finding) example(width int) string {
+	_, step := f.step()
+	if !f.isDifference() || f.ofCampaign || step == nil || f.hits == nil || f.hits[0].Want == "" || f.hits[0].Got == "" {
+		return ""
+	}
+	line := func(label, text string) string {
+		return ansi.Truncate(label+visible(firstLine(text)), width, "…") + "\n"
+	}
+	return line("the first: ", step.Text) + line("  want     ", f.hits[0].Want) + line("  got      ", f.hits[0].Got)
 }
 
 // isLack reports whether the finding keeps cases from running by design or for want of a feature.
@@ -180,5 +200,5 @@ func notRunText(s *evidence.Summary, all []finding) string {
 	if keys == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s not compared, for want of %s", plural(casesWith(s, keys), "case"), strings.Join(names, ", "))
+	return fmt.Sprintf("%s not compared, for want of %s", plural.Of(casesWith(s, keys), "case"), strings.Join(names, ", "))
 }

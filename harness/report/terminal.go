@@ -269,6 +269,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	defer t.mu.Unlock()
 	t.erase()
 	var b strings.Builder
+	s = withoutFixesInControl(s)
 	list := findings(s)
 	verbose := t.opts.Verbose
 	brief := s.ExitCode == verdict.ExitOK && !verbose
@@ -286,7 +287,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	if verbose {
 		b.WriteString(campaignDetails(s))
 	}
-	if counts := scoreText(s, t.opts) + asidesText(s, brief, verbose) + countsText(s, t.opts) + progressText(s, t.opts) + compatibilityText(s); counts != "" {
+	if counts := scoreText(s, t.opts) + asidesText(s, brief, verbose) + progressText(s, t.opts) + compatibilityText(s); counts != "" {
 		b.WriteString(counts + "\n")
 	}
 	b.WriteString(resultText(s, list, dir, t.opts))

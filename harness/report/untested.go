@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -44,11 +45,11 @@ func coverageDoubts(s *evidence.Summary) (parts []untestedPart) {
 	}
 	if lost := c.Lost - c.Crashed; lost > 0 {
 		parts = append(parts, untestedPart{Text: fmt.Sprintf("%s lacks the coverage of %d of %s, whose counters were not written or could not be read.",
-			evidence.LcovFile, lost, plural(c.Servers, "server"))})
+			evidence.LcovFile, lost, plural.Of(c.Servers, "server"))})
 	}
 	switch missing := strings.Fields(c.Missing); {
 	case len(missing) > 0:
-		parts = append(parts, untestedPart{Text: fmt.Sprintf("The coverage of %s is missing:", plural(len(missing), "shard")), Items: missing})
+		parts = append(parts, untestedPart{Text: fmt.Sprintf("The coverage of %s is missing:", plural.Of(len(missing), "shard")), Items: missing})
 	case s.Interrupted:
 		parts = append(parts, untestedPart{Text: "The coverage lacks the cases that did not run."})
 	case s.Shard != "" && s.Shard != "1/1":
@@ -68,9 +69,9 @@ func coverageParts(s *evidence.Summary) []untestedPart {
 	if parts == nil && c.Probes {
 		never = "never ran"
 	} else if parts == nil {
-		parts, never = []untestedPart{{Text: fmt.Sprintf("%s has the coverage of all %s.", evidence.LcovFile, plural(c.Servers, "server"))}}, "never ran"
+		parts, never = []untestedPart{{Text: fmt.Sprintf("%s has the coverage of all %s.", evidence.LcovFile, plural.Of(c.Servers, "server"))}}, "never ran"
 		if c.Crashed > 0 {
-			kept := plural(c.Servers-c.Crashed, "server")
+			kept := plural.Of(c.Servers-c.Crashed, "server")
 			parts[0].Text = fmt.Sprintf("%s has the coverage of %s, and not of %d that crashed.", evidence.LcovFile, kept, c.Crashed)
 			never = "never ran, crashes aside"
 		}
@@ -85,7 +86,7 @@ func coverageParts(s *evidence.Summary) []untestedPart {
 		gaps.Items = append(gaps.Items, strings.TrimSpace(g.File+":"+g.Ranges()+" "+g.Function))
 	}
 	uncounted, deleted, places := splitUncounted(changes)
-	switch ran := fmt.Sprintf("%d of %s ran (base %.12s)", changes.Lines-missed, plural(changes.Lines, "changed line"), changes.Since); {
+	switch ran := fmt.Sprintf("%d of %s ran (base %.12s)", changes.Lines-missed, plural.Of(changes.Lines, "changed line"), changes.Since); {
 	case changes.Lines == 0 && deleted != nil:
 		gaps.Text = fmt.Sprintf("No new line since %.12s can be measured.", changes.Since)
 	case changes.Lines == 0 && c.Probes:
@@ -103,7 +104,7 @@ func coverageParts(s *evidence.Summary) []untestedPart {
 	}
 	unmeasured, noCode := "Changed, but without counters in the server:", "Changed, but on lines without a counter:"
 	if c.Probes {
-		unmeasured, noCode = "Changed, but without code in the server's program:", plural(places, "change")+" without code, such as a table or a macro:"
+		unmeasured, noCode = "Changed, but without code in the server's program:", plural.Of(places, "change")+" without code, such as a table or a macro:"
 	}
 	return slices.Concat(parts, slices.DeleteFunc([]untestedPart{
 		{Text: "Code was deleted at these lines, and no run can say whether an input needed it:", Items: deleted, Urgent: true},
@@ -135,7 +136,7 @@ func gapAnnotations(s *evidence.Summary) (out []string) {
 	for _, g := range s.Untested.Coverage.Changes.Gaps {
 		if len(g.Lines) > 0 {
 			out = append(out, annotation("notice", visible(strings.TrimSpace(g.File+":"+g.Ranges()+" "+g.Function)), "file="+property(g.File),
-				fmt.Sprintf("line=%d,endLine=%d", g.Lines[0], g.Lines[len(g.Lines)-1]), "title="+plural(len(g.Lines), "changed line")+" never ran"))
+				fmt.Sprintf("line=%d,endLine=%d", g.Lines[0], g.Lines[len(g.Lines)-1]), "title="+plural.Of(len(g.Lines), "changed line")+" never ran"))
 		}
 	}
 	return out
@@ -152,7 +153,7 @@ func nameParts(n *evidence.Names, noun, verb string, minorAlone bool) (parts []u
 	add := func(format string, minor bool, names, filter []string, in bool) {
 		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(filter, name) != in })
 		if len(names) > 0 {
-			parts = append(parts, untestedPart{Text: fmt.Sprintf(format, plural(len(names), noun), verb), Items: names, Minor: minor})
+			parts = append(parts, untestedPart{Text: fmt.Sprintf(format, plural.Of(len(names), noun), verb), Items: names, Minor: minor})
 		}
 	}
 	add("%s that the reference lacks and no case %s:", false, n.New, n.Unused, true)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -88,7 +89,7 @@ func (f *finding) plainly() string {
 		} else if step != nil && strings.HasPrefix(h.Got, "-") {
 			what, answer = strings.Join(causekey.Options(strings.Fields(firstLine(step.Text))), " ")+" is refused", h.Got
 		}
-		return fmt.Sprintf("%s, which stops %s: %s", what, plural(n, "case"), answer)
+		return fmt.Sprintf("%s, which stops %s: %s", what, plural.Of(n, "case"), answer)
 	}
 	h, k := f.hits[0], causekey.Parse(f.causes[0])
 	switch first, _ := causekey.GroupOf(h.Cause); {

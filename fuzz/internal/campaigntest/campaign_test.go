@@ -266,11 +266,14 @@ func TestEvidence(t *testing.T) {
 	for _, want := range []string{
 		"coverage of rules that reject a packet: 1 of 3 (33 %), not b, c", "held back: 6 inputs (6 some-quirk)",
 		"6 streams ended early", "excused by masks: 12 answers", "18 servers were restarted", "CHANGED GET: :1, not $-1", "seen    once;",
-		"excused by bugs of the reference: 0 answers", "excused by the baseline: 0 answers", g.Replay,
+		g.Replay,
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is not in\n%s", want, out.String())
 		}
+	}
+	if strings.Contains(out.String(), ": 0 answers") {
+		t.Errorf("an excuse that was never used has a line:\n%s", out.String())
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
@@ -101,9 +102,10 @@ func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 	p.openTrials(sum.Findings)
 	if ctx.Err() != nil {
 		sum.Findings = slices.DeleteFunc(sum.Findings, func(g *triage.Group) bool { return g.OutOfTime }) // the rest of the run repeats them
-		err = errors.Join(err, fmt.Errorf("interrupted after %d episodes", next-p.First()))
+		err = errors.Join(err, fmt.Errorf("interrupted after %s", plural.Of(next-p.First(), "episode")))
 	} else if p.episodes.Shortfall() == "" {
-		p.Out.Note(fmt.Sprintf("fuzz %s ran %d episodes%s and their trials in %v", p.name, sum.Totals.Episodes, withPackets(sum), took.Round(time.Second)))
+		episodes := plural.Of(sum.Totals.Episodes, "episode")
+		p.Out.Note(fmt.Sprintf("fuzz %s ran %s%s and their trials in %v", p.name, episodes, withPackets(sum), took.Round(time.Second)))
 	}
 	return errors.Join(err, p.summarize(sum, began))
 }
@@ -132,7 +134,7 @@ func (p *phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
 		p.Out.Note(fmt.Sprintf("changed answers in fuzz %s that the baseline has accepted: %d", p.name, n))
 	}
 	if n := sum.Totals.Remarks[probes.Aimed]; n > 0 {
-		p.Out.Note(fmt.Sprintf("fuzz %s aimed %d episodes at changed lines that seldom ran", p.name, n))
+		p.Out.Note(fmt.Sprintf("fuzz %s aimed %s at changed lines that seldom ran", p.name, plural.Of(n, "episode")))
 	}
 	if sum.Unexamined > 0 {
 		p.leaveOut("fuzz " + p.name + " has left out " + sum.DescribeUnexamined() + ".")
@@ -162,7 +164,7 @@ func (p *phase) status(engine *series) string {
 	ran, pending := (*engine).Progress()
 	text := fmt.Sprintf("%s: %d/%d", p.name, ran, p.Share())
 	if p.Duration > 0 {
-		text = fmt.Sprintf("%s: %d episodes", p.name, ran)
+		text = fmt.Sprintf("%s: %s", p.name, plural.Of(ran, "episode"))
 	}
 	if pending > 0 {
 		text += fmt.Sprintf(" (%d in reruns)", pending)

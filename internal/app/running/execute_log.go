@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -43,6 +44,9 @@ func (l *resultLog) add(res *verdict.Result) {
 	if err != nil && l.err == nil {
 		l.err = err
 		l.out.Note(err.Error())
+	}
+	if l.run.Servers.Control && entry.Ruling == outcome.Fixed && entry.Verdict == verdict.OracleFault {
+		entry.Ruling = "" // both sides run the reference, so the line of the case says "unclear", as the result does
 	}
 	l.out.Done(entry)
 	l.announceFixes(entry)

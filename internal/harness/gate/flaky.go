@@ -1,11 +1,11 @@
 package gate
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -29,9 +29,9 @@ func (g *Gate) unstableNote(out Outcome) string {
 		return ""
 	}
 	if g.opts.New {
-		return "inconclusive: in " + countCases(changed) + " only the target failed, but too rarely to prove that the builds differ"
+		return "inconclusive: in " + plural.Of(changed, "case") + " only the target failed, but too rarely to prove that the builds differ"
 	}
-	return "inconclusive: in " + countCases(changed) + " the target was wrong or slow once, and right when retried"
+	return "inconclusive: in " + plural.Of(changed, "case") + " the target was wrong or slow once, and right when retried"
 }
 
 // notRetried says how many cases did not pass and were not retried, and why. It is empty if there are none.
@@ -58,20 +58,13 @@ func (g *Gate) notRetried(results []*verdict.Result) string {
 	}
 	var parts []string
 	if same > 0 {
-		parts = append(parts, countCases(same)+" whose cause was confirmed in another case")
+		parts = append(parts, plural.Of(same, "case")+" whose cause was confirmed in another case")
 	}
 	if late := len(left) - same; late > 0 {
-		parts = append(parts, countCases(late)+" for lack of time")
+		parts = append(parts, plural.Of(late, "case")+" for lack of time")
 	}
 	if parts == nil {
 		return ""
 	}
 	return "not retried: " + strings.Join(parts, ", ")
-}
-
-func countCases(n int) string {
-	if n == 1 {
-		return "1 case"
-	}
-	return fmt.Sprintf("%d cases", n)
 }

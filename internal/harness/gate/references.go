@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/base/plural"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -148,7 +149,7 @@ func changedNotes(substitute oracle.Identity, results []*verdict.Result) (notes 
 		return nil
 	}
 	head := fmt.Sprintf("%s may have changed its answer in %s, so the recorded answer was used; see changed_in_redis in summary.json",
-		substitute.Short(), countCases(len(notes)))
+		substitute.Short(), plural.Of(len(notes), "case"))
 	return append([]string{head}, notes[:min(shown, len(notes))]...)
 }
 
@@ -186,14 +187,21 @@ func byAgreement(results []*verdict.Result) (servers []string, counts map[string
 }
 
 // closestNote names the real server that the target resembles most. It is empty unless the run compared with all of them.
+// A case can have the right replies and still not pass, for example if it breaks an invariant, so the note gives both counts.
 func closestNote(results []*verdict.Result) string {
 	servers, counts := byAgreement(results)
 	if len(servers) == 0 {
 		return ""
 	}
-	var ranking []string
-	for _, server := range servers {
-		ranking = append(ranking, fmt.Sprintf("%s %d", server, counts[server]))
+	closest, passed := servers[0], 0
+	for _, r := range results {
+		if r.Verdict == verdict.Pass && slices.Contains(r.Agreeing, closest) {
+			passed++
+		}
 	}
-	return fmt.Sprintf("closest reference: %s (cases answered alike: %s)", servers[0], strings.Join(ranking, ", "))
+	parts := []string{fmt.Sprintf("its replies match in %s, and %d of those passed every check", plural.Of(counts[closest], "case"), passed)}
+	for _, server := range servers[1:] {
+		parts = append(parts, fmt.Sprintf("%s matches in %d", server, counts[server]))
+	}
+	return fmt.Sprintf("closest reference: %s (%s)", closest, strings.Join(parts, "; "))
 }
