@@ -55,7 +55,7 @@ var (
 		"probe":         {commands: []string{"PING"}, trigger: "SRANDMEMBER", line: "fuzz swarm --replay probe.trace --execs 1", exit: outcome.ExitInconclusive},
 		"episodes-left": {commands: appendToExpiring, line: "run cluster/keyslot --swarm-episodes 2 --max-time 39s", exit: outcome.ExitNothing},
 		"no-bus":        {commands: []string{"PING"}, trigger: "GGGGGGGGGGGGGGGG", onBus: true, line: firstPackets + " --without bus"},
-		"probes":        {own: crashAfterHarmfulProbes},
+		"breakpoints":   {own: crashAfterHarmfulBreakpoints},
 		"unsafe-case":   {commands: []string{"PING"}, trigger: "2e5", onBus: true, line: withOnly("unsafe/lua_pattern_recursion")},
 
 		"one-night":         {commands: appendToExpiring, nights: 1, loops: true},

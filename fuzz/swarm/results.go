@@ -84,10 +84,10 @@ func resultOf(name string, sum *campaign.Summary, began time.Time) *verdict.Resu
 	}
 }
 
-// describe gives the result one step, which has the trace and its violation, unless the probes have caused that.
+// describe gives the result one step, which has the trace and its violation, unless the breakpoints have caused that.
 func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
 	o := g.Outcome()
-	if o == outcome.Probes { // the target has no such failure
+	if o == outcome.Breakpoints { // the target has no such failure
 		p.Unreached, p.Cause = o, o.Rule().Reason
 		triage.Conclude(p.Result, policy)
 		return

@@ -43,7 +43,7 @@ type simulation struct {
 	departure string
 	done      bool
 	// fault is set once a core has panicked or looped. That ends the run.
-	fault *guard.Fault
+	fault *guard.Bug
 }
 
 // actor is a node or a puppet.

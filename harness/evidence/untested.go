@@ -21,7 +21,7 @@ type Untested struct {
 
 // Coverage describes a measurement of the target's code.
 type Coverage struct {
-	// Probes is set for an ordinary build, of which only the changed lines are measured. There is no [LcovFile] then, and nothing is lost.
+	// Probes is set for an ordinary build, of which breakpoints measure only the changed lines. There is no [LcovFile] then, and nothing is lost.
 	Probes bool `json:"probes,omitempty"`
 	// Servers is how many of the target's servers ran. What Lost of them ran is not counted.
 	Servers int `json:"servers"`

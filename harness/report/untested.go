@@ -61,7 +61,7 @@ func coverageDoubts(s *evidence.Summary) (parts []untestedPart) {
 func coverageParts(s *evidence.Summary) []untestedPart {
 	c, parts, never := s.Untested.Coverage, coverageDoubts(s), "may not have run"
 	if c.Probes && c.Changes == nil {
-		return []untestedPart{{Text: "It is not known which changed lines ran, because they got no probes: " + visible(c.Error) + ".", Urgent: true}}
+		return []untestedPart{{Text: "It is not known which changed lines ran, because they got no breakpoints: " + visible(c.Error) + ".", Urgent: true}}
 	}
 	for i := range parts {
 		parts[i].Urgent = true

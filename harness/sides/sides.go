@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/base/counters"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
@@ -62,7 +62,7 @@ func (e *FlagError) Unwrap() error { return e.Err }
 
 // Open opens both sides, whose failures a register records. In a control run they share one driver, which starts separate nodes for each.
 func Open(ctx context.Context, o Options) (*Sides, error) {
-	unmeasured := probes.With(counters.With(ctx, nil), probes.In(ctx).Inert()) // only the target's coverage counts
+	unmeasured := breakpoints.With(counters.With(ctx, nil), breakpoints.In(ctx).Inert()) // only the target's coverage counts
 	chosen, err := OpenSpec(unmeasured, "--oracle", o.Oracle, o.Progress)
 	if err != nil {
 		return nil, err

@@ -180,8 +180,8 @@ func (n *node) launch(ctx context.Context) error {
 	if n.d.asksForLeaks {
 		cmd.Env = append(cmd.Env, crash.AnnounceLeakCheck(cmd.Env))
 	}
-	if n.d.probes != nil {
-		cmd.Env = n.d.probes.Env(ctx, cmd.Env)
+	if n.d.breakpoints != nil {
+		cmd.Env = n.d.breakpoints.Env(ctx, cmd.Env)
 	}
 	inc := n.newIncarnation(cmd)
 	if inc.scheduler = runenv.Of(ctx).Scheduler; inc.scheduler != nil {

@@ -71,9 +71,9 @@ type Driver struct {
 
 	nodes *launch.Group
 
-	counters    runenv.Counters // nil unless the servers' coverage is measured
-	probes      runenv.Probes   // nil unless they get probes
-	ownCounters *counters.Store // the same store as counters if Close must flush it, or nil
+	counters    runenv.Counters    // nil unless the servers' coverage is measured
+	breakpoints runenv.Breakpoints // nil unless they get breakpoints
+	ownCounters *counters.Store    // the same store as counters if Close must flush it, or nil
 
 	hosting        sync.Mutex     // held while choosing or starting a host; acquired before a host's own lock
 	hosts          []*host        // the running hosts
@@ -100,7 +100,7 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 		opt.Binary.Env = []string{"PATH=/usr/bin:/bin", "LC_ALL=C", "TZ=UTC"}
 	}
 	ignoreFileLimitSignal()
-	d := &Driver{opt: opt, nodes: launch.NewGroup(), probes: runenv.Of(ctx).Probes}
+	d := &Driver{opt: opt, nodes: launch.NewGroup(), breakpoints: runenv.Of(ctx).Breakpoints}
 	d.keepCounters(ctx)
 	var err error
 	if opt.How == oracle.Command {

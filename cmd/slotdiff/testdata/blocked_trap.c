@@ -1,4 +1,4 @@
-// Preloaded into Redis, this runs one line before each fork with all signals blocked, in a way that the library of probes cannot see.
+// Preloaded into Redis, this runs one line before each fork with all signals blocked, in a way that the library of breakpoints cannot see.
 // A breakpoint on that line kills the server.
 #include <dlfcn.h>
 #include <signal.h>

@@ -33,7 +33,7 @@ const (
 	port       = 6379
 )
 
-// InProcess feeds mutated packets to a cluster core. If that panics or loops, the error is a [*guard.Fault].
+// InProcess feeds mutated packets to a cluster core. If that panics or loops, the error is a [*guard.Bug].
 func InProcess(ctx context.Context, o Options) ([]Sample, error) {
 	var samples []Sample
 	var err error

@@ -231,7 +231,7 @@ func (s *sampler) try(ctx context.Context, o judge.Observation, plan confirm.Pla
 	if !s.seen.Cause.Kind.OfOracle() {
 		in.Register, in.Name = s.format.Register, s.seen.Input.Name()
 	}
-	if trial, ok := judge.Unprobed(ctx, in, o); ok {
+	if trial, ok := judge.CausedByBreakpoints(ctx, in, o); ok {
 		return trial
 	}
 	policy := plan.Policy(s.opts.Times)

@@ -21,13 +21,13 @@ import (
 // FileCodecFaults files the faults of the codec that have occurred so far. Those of the node's core wait for [Triage.Close], because the target may
 // yet show them with a reduced input.
 func FileCodecFaults(t *Triage) error {
-	return t.fileFaults(func(f *guard.Fault) bool { return !f.Stateful })
+	return t.fileFaults(func(f *guard.Bug) bool { return !f.Stateful })
 }
 
 var kindOfFault = map[guard.Kind]Kind{guard.Panic: TargetCrash, guard.Loop: TargetHang, guard.Wrong: Invariant}
 
 // fileFaults files the faults that wanted selects, or all if it is nil. It leaves them to the command if findings are not saved.
-func (t *Triage) fileFaults(wanted func(*guard.Fault) bool) error {
+func (t *Triage) fileFaults(wanted func(*guard.Bug) bool) error {
 	if t.opts.Dir == "" || !guard.Pending() {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
@@ -45,8 +45,8 @@ type Options struct {
 	Campaign campaign.Options
 	// Change is [campaign.Env].Change.
 	Change string
-	// Probes is nil unless the changed lines of the target have some.
-	Probes *probes.Set
+	// Breakpoints is nil unless the changed lines of the target have some.
+	Breakpoints *breakpoints.Set
 	// MeasuresCoverage is set if that of the cases is measured, and Public if the output must not name old bugs.
 	AllowAdditions, MeasuresCoverage, Public bool
 }

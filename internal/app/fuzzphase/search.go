@@ -18,8 +18,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/base/plural"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -133,7 +133,7 @@ func (p *phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
 	if n := sum.Totals.Facts[outcome.Accepted]; n > 0 {
 		p.Out.Note(fmt.Sprintf("changed answers in fuzz %s that the baseline has accepted: %d", p.name, n))
 	}
-	if n := sum.Totals.Remarks[probes.Aimed]; n > 0 {
+	if n := sum.Totals.Remarks[breakpoints.Aimed]; n > 0 {
 		p.Out.Note(fmt.Sprintf("fuzz %s aimed %s at changed lines that seldom ran", p.name, plural.Of(n, "episode")))
 	}
 	if sum.Unexamined > 0 {

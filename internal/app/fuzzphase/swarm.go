@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
@@ -72,5 +72,5 @@ func openSwarm(ctx, limited context.Context, p *phase, opts *campaign.Options) (
 	}
 	opts.Triage.Bugs = env.Bugs
 	engine.Adjust(opts)
-	return engine.Series(probes.With(limited, p.Probes), p.Cases.Seed, p.First()), nil
+	return engine.Series(breakpoints.With(limited, p.Breakpoints), p.Cases.Seed, p.First()), nil
 }

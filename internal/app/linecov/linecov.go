@@ -1,6 +1,6 @@
 // Package linecov turns coverage counters into counts by line, with the toolchains' own programs. It writes them as an lcov file, and finds
-// the changed lines that did not run. In a build without counters, it gives those lines probes by the program's line table. Collecting the
-// counters and the hits is left to internal/base/counters and internal/base/probes.
+// the changed lines that did not run. In a build without counters, it gives those lines breakpoints by the program's line table. Collecting the
+// counters and the hits is left to internal/base/counters and internal/base/breakpoints.
 package linecov
 
 import (

@@ -18,7 +18,7 @@ type lineTable struct {
 	symbols map[uint64]string
 }
 
-// readLineTable returns an empty table for a program that has none. Go's runtime would not survive a probe, so its programs count as such.
+// readLineTable returns an empty table for a program that has none. Go's runtime would not survive a breakpoint, so its programs count as such.
 func readLineTable(program string) (*lineTable, error) {
 	t := &lineTable{Profile: Profile{}, addresses: map[*Line][]uint64{}}
 	f, err := elf.Open(program)

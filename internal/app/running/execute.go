@@ -19,7 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
 	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
@@ -52,7 +52,7 @@ type executed struct {
 
 // execute is the third phase. It runs the cases, with the fuzzers beside them, and then whatever else needs a server.
 func execute(ctx context.Context, r *opened) *executed {
-	ctx = probes.With(ctx, r.search.Probes()) // the judge asks whether they have caused a failure
+	ctx = breakpoints.With(ctx, r.search.Breakpoints()) // the judge asks whether they have caused a failure
 	e := &executed{out: r.printHead(ctx)}
 	if r.replay != nil && r.replay.before != nil {
 		e.out.Note(r.replay.before(ctx, r.suite))
@@ -83,7 +83,7 @@ func execute(ctx context.Context, r *opened) *executed {
 	hide()
 	e.fuzzers, errs[2] = fuzzers.Finish(ctx, e.cases)
 	e.tests, errs[3] = r.Tests.Run(ctx, r.suite)
-	e.untested = r.search.WithProbed(e.untested)
+	e.untested = r.search.WithHits(e.untested)
 	e.entries.OpenUnruled(register.Of(r.suite.Oracle, r.suite.Target))
 
 	e.problems, e.unwritten = errors.Join(errs[:]...), log.finish(slices.Concat(e.stray.parts, e.fuzzers.Parts, e.tests))
@@ -119,7 +119,7 @@ func (r *opened) addedNames(ctx context.Context) addition.Names {
 
 func (r *opened) beginFuzzers(ctx context.Context, cases gate.Run, out report.Printer) fuzzphase.Phases {
 	return fuzzphase.Begin(ctx, r.episodes, fuzzphase.Options{
-		Change: r.change, Probes: r.search.Probes(), Suite: r.suite, Cases: cases, Out: out,
+		Change: r.change, Breakpoints: r.search.Breakpoints(), Suite: r.suite, Cases: cases, Out: out,
 		Campaign:       campaign.Options{FailFlaky: r.Rules.FailFlaky, Triage: r.triageOptions()},
 		AllowAdditions: r.Rules.AllowAdditions, MeasuresCoverage: r.search.HasCounters(), Public: r.Output.IsPublic(),
 	})

@@ -133,7 +133,7 @@ func (r *opened) openServers(ctx context.Context) (*linecov.Base, error) {
 	wanted := r.Untested
 	wanted.ListsNames = r.everyProfile && !r.Servers.Control
 	var measured context.Context
-	if measured, r.search, err = untested.Begin(ctx, wanted, r.probedBase(ctx, base)); err != nil {
+	if measured, r.search, err = untested.Begin(ctx, wanted, r.breakpointBase(ctx, base)); err != nil {
 		return nil, err
 	}
 	if r.episodes.Swarm.Searches() {
@@ -183,8 +183,8 @@ func (r *opened) markSpentEntries(ctx context.Context, b *baseline.Baseline, bas
 	}
 }
 
-// probedBase returns the base of the target's work tree, if the run is to give its changed lines probes without --changed-since.
-func (r *opened) probedBase(ctx context.Context, base *linecov.Base) *linecov.Base {
+// breakpointBase returns the base of the target's work tree, if the run is to give its changed lines breakpoints without --changed-since.
+func (r *opened) breakpointBase(ctx context.Context, base *linecov.Base) *linecov.Base {
 	if base == nil || r.Command != commandRun || !r.Rules.New && r.Servers.Base == "" {
 		return nil
 	}

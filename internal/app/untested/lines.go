@@ -5,15 +5,15 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/app/linecov"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
 
-// changedLines gives the changed lines of an ordinary build probes. Its zero value does nothing.
+// changedLines gives the changed lines of an ordinary build breakpoints. Its zero value does nothing.
 type changedLines struct {
-	base   *linecov.Base
-	set    *probes.Set
-	probed *linecov.Probed
+	base  *linecov.Base
+	set   *breakpoints.Set
+	armed *linecov.Armed
 	// whyNot says why they have none. That alone fails no run.
 	whyNot error
 }
@@ -22,10 +22,10 @@ type changedLines struct {
 func (c *changedLines) begin(ctx context.Context, base *linecov.Base, dir *rundir.Dir) context.Context {
 	c.base = base
 	var path string
-	if path, c.whyNot = dir.Node("probes"); c.whyNot == nil {
-		c.set, c.whyNot = probes.New(ctx, path)
+	if path, c.whyNot = dir.Node("breakpoints"); c.whyNot == nil {
+		c.set, c.whyNot = breakpoints.New(ctx, path)
 	}
-	return probes.With(ctx, c.set)
+	return breakpoints.With(ctx, c.set)
 }
 
 // arm is called once the target is open.
@@ -33,7 +33,7 @@ func (c *changedLines) arm(ctx context.Context) {
 	if c.set == nil {
 		return
 	}
-	if c.probed, c.whyNot = c.base.Probe(ctx, c.set); c.whyNot != nil {
+	if c.armed, c.whyNot = c.base.Arm(ctx, c.set); c.whyNot != nil {
 		c.set.Off()
 	}
 }
@@ -46,13 +46,13 @@ func (c *changedLines) drop() {
 	*c = changedLines{}
 }
 
-// coverage is nil if the run has not wanted probes.
+// coverage is nil if the run has not wanted breakpoints.
 func (c *changedLines) coverage() *evidence.Coverage {
 	switch {
 	case c.whyNot != nil:
 		return &evidence.Coverage{Probes: true, Error: c.whyNot.Error()}
-	case c.probed != nil:
-		return c.probed.Coverage()
+	case c.armed != nil:
+		return c.armed.Coverage()
 	}
 	return nil
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/app/linecov"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/base/counters"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
@@ -55,7 +55,7 @@ type Search struct {
 	lines changedLines
 }
 
-// Begin returns the context in which to open the target. The lines that have changed since base get probes; base may be nil. The caller
+// Begin returns the context in which to open the target. The lines that have changed since base get breakpoints; base may be nil. The caller
 // must close the search after the target.
 func Begin(ctx context.Context, o Options, base *linecov.Base) (_ context.Context, _ *Search, err error) {
 	u, asked := &Search{Options: o}, o.Coverage || o.Since != ""
@@ -87,7 +87,7 @@ func Begin(ctx context.Context, o Options, base *linecov.Base) (_ context.Contex
 	return counters.With(ctx, u.store), u, nil
 }
 
-// Close removes the counters and the probes.
+// Close removes the counters and the breakpoints.
 func (u *Search) Close() error {
 	if u.dir == nil {
 		return nil
@@ -98,8 +98,8 @@ func (u *Search) Close() error {
 // Base returns the commit of --changed-since, or nil.
 func (u *Search) Base() *linecov.Base { return u.base }
 
-// Probes returns the probes on the target's changed lines, or nil.
-func (u *Search) Probes() *probes.Set { return u.lines.set }
+// Breakpoints returns the breakpoints on the target's changed lines, or nil.
+func (u *Search) Breakpoints() *breakpoints.Set { return u.lines.set }
 
 // HasCounters reports whether the coverage of the cases is measured.
 func (u *Search) HasCounters() bool { return u.store != nil }
@@ -116,16 +116,16 @@ func (u *Search) Check(ctx context.Context, target oracle.Driver) error {
 	err := linecov.Check(ctx, u.store)
 	if !errors.Is(err, counters.ErrNone) || u.Coverage {
 		u.lines.drop()
-	} else if u.lines.arm(ctx); u.lines.whyNot == nil || errors.Is(u.lines.whyNot, probes.ErrTrial) {
+	} else if u.lines.arm(ctx); u.lines.whyNot == nil || errors.Is(u.lines.whyNot, breakpoints.ErrTrial) {
 		u.store, err = nil, nil
 	} else {
-		err = fmt.Errorf("%w. Nor can it get probes: %w", err, u.lines.whyNot)
+		err = fmt.Errorf("%w. Nor can it get breakpoints: %w", err, u.lines.whyNot)
 	}
 	return exit.Prefixed(u.flag()+": "+target.Identity().Short(), err)
 }
 
-// WithProbed adds what the probes have seen to found, which may be nil. It is called after the last server has run.
-func (u *Search) WithProbed(found *evidence.Untested) *evidence.Untested {
+// WithHits adds what the breakpoints have seen to found, which may be nil. It is called after the last server has run.
+func (u *Search) WithHits(found *evidence.Untested) *evidence.Untested {
 	if coverage := u.lines.coverage(); coverage != nil {
 		found = cmp.Or(found, &evidence.Untested{})
 		found.Coverage = coverage

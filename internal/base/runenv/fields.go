@@ -68,8 +68,8 @@ const (
 	CountersLost                        // they are missing for any other reason
 )
 
-// Probes is what a driver needs of a *probes.Set.
-type Probes interface {
+// Breakpoints is what a driver needs of a *breakpoints.Set.
+type Breakpoints interface {
 	// Env returns the environment of a server that starts in ctx, given its usual one.
 	Env(ctx context.Context, usual []string) []string
 }

@@ -42,10 +42,10 @@ type Env struct {
 
 	// Counters receives the coverage counters of a driver's servers. The driver reads the field when it is opened. It may be nil (counters.With).
 	Counters Counters
-	// Probes finds the lines that a driver's servers execute. The driver reads the field when it is opened. It may be nil (probes.With).
-	Probes Probes
-	// ProbeTable is the file in which the servers of one episode mark their hits. If it is empty, they use the common table (probes.Set.Watch).
-	ProbeTable string
+	// Breakpoints finds the lines that a driver's servers execute. The driver reads the field when it is opened. It may be nil (breakpoints.With).
+	Breakpoints Breakpoints
+	// BreakpointTable is the file in which the servers of one episode mark their hits. If it is empty, they use the common table (breakpoints.Set.Watch).
+	BreakpointTable string
 	// WantLeaks makes a driver end the servers of a sanitizer build cleanly, so that they report leaks. The driver reads the field when it is
 	// opened (crash.WantLeaks).
 	WantLeaks bool

@@ -33,7 +33,7 @@ func (l Layer) exercise(input []byte) {
 }
 
 // split returns the fault of a broken law, or nil.
-func split(d bus.Dialect, input []byte) *Fault {
+func split(d bus.Dialect, input []byte) *Bug {
 	for range bus.Addresses(input) { // only a fault matters
 	}
 	_, _, _ = bus.CutAnyFrame(input)
@@ -42,7 +42,7 @@ func split(d bus.Dialect, input []byte) *Fault {
 }
 
 // parse returns the fault of a broken law, or nil.
-func parse(d bus.Dialect, input []byte) *Fault {
+func parse(d bus.Dialect, input []byte) *Bug {
 	v := d.Check(input)
 	p, err := d.Parse(input)
 	if law, how := brokenLaw(input, v, p, err); law != "" {
@@ -64,21 +64,21 @@ func parse(d bus.Dialect, input []byte) *Fault {
 // calls lets one call run at a time, so that a loop catches only one goroutine before the screen is up.
 var calls struct {
 	sync.Mutex
-	looped [Parsing + 1]*Fault
+	looped [Parsing + 1]*Bug
 	screen screen
 }
 
 // Do is [Run] for a short call that gives one input to a layer. call must not use this package.
-func (l Layer) Do(input []byte, call func()) *Fault {
-	return tryLayers(input, l, l, func(Layer) *Fault {
+func (l Layer) Do(input []byte, call func()) *Bug {
+	return tryLayers(input, l, l, func(Layer) *Bug {
 		call()
 		return nil
 	})
 }
 
 // Try gives an input to the functions that frame, check and decode it, and returns their fault, or nil.
-func Try(d bus.Dialect, input []byte) *Fault {
-	return tryLayers(input, Framing, Parsing, func(l Layer) *Fault {
+func Try(d bus.Dialect, input []byte) *Bug {
+	return tryLayers(input, Framing, Parsing, func(l Layer) *Bug {
 		if l == Framing {
 			return split(d, input)
 		}
@@ -88,7 +88,7 @@ func Try(d bus.Dialect, input []byte) *Fault {
 
 // tryLayers is [Layer.Do] for each layer from first to last, with a call that may find a broken law. It stops at the first fault. The calls
 // share one [Run], whose goroutine costs more than they do.
-func tryLayers(input []byte, first, last Layer, call func(Layer) *Fault) *Fault {
+func tryLayers(input []byte, first, last Layer, call func(Layer) *Bug) *Bug {
 	calls.Lock()
 	defer calls.Unlock()
 	for l := first; l <= last; l++ {
@@ -97,7 +97,7 @@ func tryLayers(input []byte, first, last Layer, call func(Layer) *Fault) *Fault 
 		}
 	}
 	var running atomic.Uint32 // the layer
-	var broken *Fault
+	var broken *Bug
 	f := Run(func(p *Progress) {
 		p.Next(input)
 		for l := first; l <= last && broken == nil; l++ {
@@ -123,7 +123,7 @@ func Check(d bus.Dialect, frame []byte) bus.Verdict {
 	return v
 }
 
-// Parse is [bus.Dialect.Parse]. Its error may be a [*Fault].
+// Parse is [bus.Dialect.Parse]. Its error may be a [*Bug].
 func Parse(d bus.Dialect, frame []byte) (*bus.Packet, error) {
 	var p *bus.Packet
 	var err error
@@ -133,7 +133,7 @@ func Parse(d bus.Dialect, frame []byte) (*bus.Packet, error) {
 	return p, err
 }
 
-// Build is [bus.Build]. Its error may be a [*Fault], which the caller must report or count: there are no bytes that a finding could replay.
+// Build is [bus.Build]. Its error may be a [*Bug], which the caller must report or count: there are no bytes that a finding could replay.
 func Build(header bus.Header, words, lines []string) ([]byte, error) {
 	var frame []byte
 	var err error
@@ -152,7 +152,7 @@ func FrameText(d bus.Dialect, frame []byte) string {
 	return text
 }
 
-// FrameLen calls a function such as [bus.AnyFrameLen]. Its error may be a [*Fault].
+// FrameLen calls a function such as [bus.AnyFrameLen]. Its error may be a [*Bug].
 func FrameLen(frameLen func([]byte) (int, error), b []byte) (int, error) {
 	var n int
 	var err error
@@ -162,11 +162,11 @@ func FrameLen(frameLen func([]byte) (int, error), b []byte) (int, error) {
 	return n, err
 }
 
-// CutFrame calls a function such as [bus.CutAnyFrame]. Its error may be a [*Fault].
+// CutFrame calls a function such as [bus.CutAnyFrame]. Its error may be a [*Bug].
 func CutFrame(cut func([]byte) (frame, rest []byte, err error), b []byte) (_, _ []byte, _ error) {
 	var frame, rest []byte
 	var err error
-	f := tryLayers(b, Framing, Framing, func(Layer) *Fault {
+	f := tryLayers(b, Framing, Framing, func(Layer) *Bug {
 		frame, rest, err = cut(b)
 		return wrongCut(b, frame, rest)
 	})

@@ -1,5 +1,5 @@
 // Package guard keeps slotdiff alive when code that it shares with the bundled node panics or loops. That code is the codec in wire/bus, and
-// the node's core, with which the fuzzers predict what a packet does. It is also under test, so its failure is a finding: a [Fault].
+// the node's core, with which the fuzzers predict what a packet does. It is also under test, so its failure is a finding: a [Bug].
 //
 // The harness calls the codec's parsers through this package. A call that fails returns as if its input were invalid, and the fault waits here
 // until triage takes it. A panic in any other code is a bug of the tester, and is passed on to the caller.
@@ -26,8 +26,8 @@ const (
 	Wrong
 )
 
-// Fault is a failure of shared code. It is not changed once it is recorded.
-type Fault struct {
+// Bug is a failure of shared code. It is not changed once it is recorded.
+type Bug struct {
 	// Key is the same for all hits of one bug. For a panic it is also the key of the node's own crash, as in
 	// "panic runtime error: index out of range [N] with length N in bus.checkModule".
 	Key  string
@@ -40,14 +40,14 @@ type Fault struct {
 	Stateful bool
 }
 
-func (f *Fault) Error() string { return f.Key }
+func (f *Bug) Error() string { return f.Key }
 
 // Title says what has failed, for a reader who expects findings to be about a server.
-func (f *Fault) Title() string { return "code that slotdiff shares with the bundled node: " + f.Key }
+func (f *Bug) Title() string { return "code that slotdiff shares with the bundled node: " + f.Key }
 
 // Finding is the first fault with its key.
 type Finding struct {
-	*Fault
+	*Bug
 	// Case leads to a fault that the input alone does not show. It may be nil.
 	Case  []byte
 	taken bool
@@ -60,14 +60,14 @@ var found struct {
 }
 
 // record keeps a fault, unless one with its key is known.
-func record(f *Fault) *Fault { return recordWithCase(f, nil) }
+func record(f *Bug) *Bug { return recordWithCase(f, nil) }
 
-func recordWithCase(f *Fault, text []byte) *Fault {
+func recordWithCase(f *Bug, text []byte) *Bug {
 	found.Lock()
 	defer found.Unlock()
 	if !slices.ContainsFunc(found.list, func(old *Finding) bool { return old.Key == f.Key }) {
 		f.Input = bytes.Clone(f.Input)
-		found.list = append(found.list, &Finding{Fault: f, Case: text})
+		found.list = append(found.list, &Finding{Bug: f, Case: text})
 		for _, c := range found.listeners {
 			select {
 			case c <- struct{}{}:
@@ -94,11 +94,11 @@ func Watch() (faults <-chan struct{}, stop func()) {
 
 // Misjudged records that shared code calls a packet safe for Redis that is recorded as unsafe, or the reverse. text is the packet's case.
 func Misjudged(key, how string, packet, text []byte) {
-	_ = recordWithCase(&Fault{Key: key, Kind: Wrong, Report: key + ": " + how + "\n", Input: packet}, text) // it returns its argument
+	_ = recordWithCase(&Bug{Key: key, Kind: Wrong, Report: key + ": " + how + "\n", Input: packet}, text) // it returns its argument
 }
 
 // AttachCase gives the finding of a stateful fault its case. text is called only if the finding needs one.
-func (f *Fault) AttachCase(text func() []byte) {
+func (f *Bug) AttachCase(text func() []byte) {
 	found.Lock()
 	at := slices.IndexFunc(found.list, func(x *Finding) bool { return x.Key == f.Key && x.Stateful && x.Case == nil })
 	found.Unlock()
@@ -112,11 +112,11 @@ func (f *Fault) AttachCase(text func() []byte) {
 }
 
 // Take returns the findings that nobody has taken yet and that wanted selects. The caller must report them. A nil wanted selects all.
-func Take(wanted func(*Fault) bool) (taken []Finding) {
+func Take(wanted func(*Bug) bool) (taken []Finding) {
 	found.Lock()
 	defer found.Unlock()
 	for _, f := range found.list {
-		if !f.taken && (wanted == nil || wanted(f.Fault)) {
+		if !f.taken && (wanted == nil || wanted(f.Bug)) {
 			f.taken, taken = true, append(taken, *f)
 		}
 	}
@@ -132,7 +132,7 @@ func Pending() bool {
 
 // Covered takes the panics that a reported crash of the target shows too, so that one bug is one finding. cause is the key of that crash.
 func Covered(cause string) {
-	Take(func(f *Fault) bool { return f.isNamedBy(cause) })
+	Take(func(f *Bug) bool { return f.isNamedBy(cause) })
 }
 
 // HasOccurred reports whether the fault that the cause of a finding names has occurred in this process.
@@ -142,4 +142,4 @@ func HasOccurred(cause string) bool {
 	return slices.ContainsFunc(found.list, func(f *Finding) bool { return f.isNamedBy(cause) })
 }
 
-func (f *Fault) isNamedBy(cause string) bool { return strings.HasSuffix(cause, " "+f.Key) }
+func (f *Bug) isNamedBy(cause string) bool { return strings.HasSuffix(cause, " "+f.Key) }

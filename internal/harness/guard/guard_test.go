@@ -12,7 +12,7 @@ import (
 )
 
 // readBeyond makes the codec panic, as its View documents.
-func readBeyond(input []byte) *Fault { return Parsing.Do(input, func() { bus.View(input).Sender() }) }
+func readBeyond(input []byte) *Bug { return Parsing.Do(input, func() { bus.View(input).Sender() }) }
 
 func TestPanicOfSharedCodeIsOneFinding(t *testing.T) {
 	first := []byte("short")

@@ -12,7 +12,7 @@ import (
 // would show it. It must therefore keep the promises of its documentation.
 
 // wrongCut returns the fault of a cut that does not divide its input into a packet and the rest, or nil. A caller could loop on such a result.
-func wrongCut(input, frame, rest []byte) *Fault {
+func wrongCut(input, frame, rest []byte) *Bug {
 	if len(frame)+len(rest) == len(input) && (frame == nil || len(frame) >= bus.PrefixLen) {
 		return nil
 	}
@@ -20,8 +20,8 @@ func wrongCut(input, frame, rest []byte) *Fault {
 }
 
 // wrong records a broken law.
-func wrong(input []byte, law, how string) *Fault {
-	return record(&Fault{Key: law, Kind: Wrong, Report: law + ": " + how + "\n", Input: input})
+func wrong(input []byte, law, how string) *Bug {
+	return record(&Bug{Key: law, Kind: Wrong, Report: law + ": " + how + "\n", Input: input})
 }
 
 // encodings has the buffers in which packets are encoded again. Every generated packet is, so new memory would slow the fuzzers down.

@@ -20,7 +20,7 @@ func (p *Progress) Next(input []byte) { p.input.Store(&input) }
 
 // Run calls work, and returns the fault of shared code that has ended it, or nil. After a loop, work keeps running, because Go cannot end a
 // goroutine. So after any fault, the caller must not use what work writes to.
-func Run(work func(*Progress)) *Fault {
+func Run(work func(*Progress)) *Bug {
 	if f := supervise(work); f != nil {
 		return record(f)
 	}
@@ -28,7 +28,7 @@ func Run(work func(*Progress)) *Fault {
 }
 
 // supervise is [Run], but it does not record the fault.
-func supervise(work func(*Progress)) *Fault {
+func supervise(work func(*Progress)) *Bug {
 	var p Progress
 	p.Next(nil)
 	ended := make(chan *ownbug.Panic, 1)
@@ -72,13 +72,13 @@ func supervise(work func(*Progress)) *Fault {
 const endlessLoop = "endless loop"
 
 // blame returns the fault that a stack shows. It panics if the innermost function of this module is not shared with the node.
-func blame(p *ownbug.Panic, heading string, input []byte) *Fault {
+func blame(p *ownbug.Panic, heading string, input []byte) *Bug {
 	text := fmt.Sprintf("%s: %v\n\n%s", heading, p.Value, p.Stack)
 	report := crash.Final(text)
 	if report == nil || !isShared(innermost(p.Stack)) {
 		panic(p)
 	}
-	f := &Fault{Key: report.Key(), Report: text, Input: input, Stateful: strings.Contains(p.Stack, "\n"+module+"node/")}
+	f := &Bug{Key: report.Key(), Report: text, Input: input, Stateful: strings.Contains(p.Stack, "\n"+module+"node/")}
 	if p.Value == endlessLoop {
 		f.Kind, f.Key = Loop, strings.TrimPrefix(f.Key, "panic ")
 	}

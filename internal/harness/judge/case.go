@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -118,9 +118,9 @@ func observations(r *verdict.Result) (out []observation) {
 // cannot hide another failure.
 func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Result {
 	c.Register = cmp.Or(c.Register, register.New())
-	if c.failsForProbes(ctx, first) {
-		res := c.Decide(probes.With(ctx, nil), c.Rerun(ctx))
-		res.Facts.Add(outcome.Probes, 1)
+	if c.failsForBreakpoints(ctx, first) {
+		res := c.Decide(breakpoints.With(ctx, nil), c.Rerun(ctx))
+		res.Facts.Add(outcome.Breakpoints, 1)
 		return res
 	}
 	if res := c.withoutAdded(ctx, first); res != nil {

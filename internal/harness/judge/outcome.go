@@ -20,8 +20,8 @@ const (
 	TakeTurns Duty = "take-turns"
 	// TakeTurnsAlone is the same without another build, so that nothing tells the target's failure from the library's.
 	TakeTurnsAlone Duty = "take-turns-alone"
-	// BearProbes is no requirement: the failure shows only with the probes that slotdiff has put on the target.
-	BearProbes Duty = "bear-probes"
+	// BearBreakpoints is no requirement: the failure shows only with the breakpoints that slotdiff has put on the target.
+	BearBreakpoints Duty = "bear-breakpoints"
 	// Released is a requirement that is waived, because the reference has been seen to violate it.
 	Released Duty = "released"
 )
@@ -65,8 +65,8 @@ func (d Duty) shared() outcome.Outcome {
 		return outcome.Inherited
 	case Survive:
 		return outcome.InheritedUnsafe
-	case BearProbes:
-		return outcome.Probes
+	case BearBreakpoints:
+		return outcome.Breakpoints
 	}
 	return outcome.Waived
 }

@@ -49,7 +49,7 @@ func TryRow(ctx context.Context, b Builds, row register.Row, p Policy) Trial {
 	if row.Input.Name == "" { // only a failure that needs no input can reproduce, and it does so at once
 		p.Limit = laterRound
 	}
-	if trial, ok := Unprobed(ctx, in, o); ok {
+	if trial, ok := CausedByBreakpoints(ctx, in, o); ok {
 		return trial
 	}
 	return Try(ctx, in, o, p)

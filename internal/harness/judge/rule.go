@@ -86,7 +86,7 @@ type Tally struct {
 // Rule returns the ruling on the samples so far, and requests the samples that could still change it. It runs nothing and changes nothing.
 func Rule(t Table, p Policy) (tally Tally, more Request) {
 	switch {
-	case t.Duty == Released, t.Duty == BearProbes:
+	case t.Duty == Released, t.Duty == BearBreakpoints:
 		return Tally{Ruling: Inherited}, Request{}
 	case t.Number:
 		tally, more = t.compareCounts()

@@ -75,7 +75,7 @@ const (
 	Scratch          Outcome = "scratch-keys"
 	Denied           Outcome = "denied"
 	AlreadyBroken    Outcome = "already-broken"
-	Probes           Outcome = "probes"
+	Breakpoints      Outcome = "breakpoints"
 	Timers           Outcome = "timers"
 	InvariantsOnly   Outcome = "invariants-only"
 	AfterReset       Outcome = "after-reset"
@@ -329,9 +329,10 @@ var rules = []Rule{
 		Meaning: "An invariant is broken that another step of the case reports. If the probe has found it broken, one case reports it for all.",
 	},
 	{
-		Outcome: Probes, Word: WordNotCompared, Kind: KindNotCompared,
-		Reason:  "the target fails only with slotdiff's probes",
-		Meaning: "The target failed in five runs with probes on its changed lines, and in none of five without. The run goes on without probes, and a case is repeated.",
+		Outcome: Breakpoints, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason: "the target fails only with slotdiff's breakpoints",
+		Meaning: "The target failed in five runs with breakpoints on its changed lines, and in none of five without. The run goes on without them." +
+			" A case is repeated.",
 	},
 	{
 		Outcome: Timers, Word: WordNotCompared, Kind: KindNotCompared,

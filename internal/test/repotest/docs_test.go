@@ -21,6 +21,7 @@ var byHand = []string{
 	"README.md",
 	"reference/baseline.md", "reference/cases.md", "reference/cluster.md", "reference/fuzzing.md", "reference/library.md", "reference/limits.md",
 	"reference/node.md", "reference/porting.md", "reference/references.md", "reference/runs.md", "reference/starting.md", "reference/swarm.md",
+	"reference/glossary.md",
 	"reference/verdicts.md",
 	"dev/calibrate.md", "dev/contract.md", "dev/figures.md", "dev/judge.md", "dev/testing.md",
 }

@@ -10,7 +10,7 @@ import (
 // The model is code under test, so it runs only under package guard. This file has what happens if it fails.
 
 // onModel gives work the scheduler before the episode's first op.
-func (e *Episode) onModel(work func(*scheduler)) *guard.Fault {
+func (e *Episode) onModel(work func(*scheduler)) *guard.Bug {
 	return guard.Run(func(p *guard.Progress) { work(e.scheduler(p)) })
 }
 
@@ -40,7 +40,7 @@ type attempt struct {
 }
 
 // episode returns what has led to a fault of the model, as an episode for the target alone. a is nil if that has come before any op.
-func (a *attempt) episode(met []int, d bus.Dialect, fault *guard.Fault) *Episode {
+func (a *attempt) episode(met []int, d bus.Dialect, fault *guard.Bug) *Episode {
 	e := &Episode{Met: met, Solo: true, Dialect: d, Fault: fault, mem: &arena{}}
 	if a != nil {
 		e.Ops = append(slices.Clip(a.before), a.op)

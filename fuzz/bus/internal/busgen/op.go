@@ -105,7 +105,7 @@ type Episode struct {
 	// Tokens is the coverage that the model reached during generation.
 	Tokens map[string]bool
 	// Fault is set if the model has panicked or looped on the last op. The episode is then a solo one.
-	Fault *guard.Fault
+	Fault *guard.Bug
 	// done caches the script of Ops. Code that changes Ops must use [Episode.With].
 	done *Script
 	mem  *arena

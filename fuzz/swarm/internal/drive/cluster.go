@@ -13,8 +13,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 )
@@ -33,7 +33,7 @@ type cluster struct {
 	cancel   context.CancelFunc
 	patience time.Duration
 	// watch learns which step begins. It is nil unless the run watches lines.
-	watch *probes.Watch
+	watch *breakpoints.Watch
 	// shutsDown is set while a node may exit without having crashed, and stepping until a trace's last step has ended.
 	shutsDown, stepping bool
 	// spent is set if the cluster cannot serve another trace. history has the episodes that it has served.

@@ -101,8 +101,8 @@ func (p *Pool) order(d *demand, setup trace.Setup, n int) {
 
 // take returns the first cluster of a set-up that is formed or released. It is nil if ctx ends first.
 func (p *Pool) take(ctx context.Context, setup *trace.Setup, o Options) (*cluster, error) {
-	if table := runenv.Of(ctx).ProbeTable; table != "" && o.Fresh { // the waiting clusters have other probes
-		return p.start(runenv.With(p.ctx, func(env *runenv.Env) { env.ProbeTable = table }), *setup)
+	if table := runenv.Of(ctx).BreakpointTable; table != "" && o.Fresh { // the waiting clusters have other breakpoints
+		return p.start(runenv.With(p.ctx, func(env *runenv.Env) { env.BreakpointTable = table }), *setup)
 	}
 	key := setup.String()
 	p.mu.Lock()

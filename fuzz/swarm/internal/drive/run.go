@@ -23,8 +23,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
 	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -187,9 +187,9 @@ type Options struct {
 	// Transcribe asks for [Result].Transcript. Until, unless it is zero, then ends the run after that step.
 	Transcribe bool
 	Until      int
-	// Watched asks for [Result].Ran in virtual time. It has indexes of the lines of Probes.
-	Watched []int
-	Probes  *probes.Set
+	// Watched asks for [Result].Ran in virtual time. It has indexes of the lines of Breakpoints.
+	Watched     []int
+	Breakpoints *breakpoints.Set
 }
 
 // run is an episode in progress.

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
@@ -92,10 +92,10 @@ func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Opt
 	defer slots.Release(1)
 	_, end := effort.Begin(ctx)
 	defer end()
-	var watch *probes.Watch
+	var watch *breakpoints.Watch
 	if o.Watched != nil {
 		var err error
-		if ctx, watch, err = o.Probes.Watch(ctx, o.Watched); err != nil {
+		if ctx, watch, err = o.Breakpoints.Watch(ctx, o.Watched); err != nil {
 			return res, err
 		}
 		defer func() {

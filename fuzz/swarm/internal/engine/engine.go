@@ -26,7 +26,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -180,7 +180,7 @@ func (e *Engine) aimedEpisode(ctx context.Context, seed uint64, a aim, ran func(
 	fresh := e.opts.Trace != nil || e.findsLeaks && seed%leakCheckEvery == 0
 	o := drive.Options{Fresh: fresh, Queued: !fresh, Transcribe: e.comparesAnswers()}
 	watching := o
-	watching.Probes, watching.Watched = a.probes, a.watched
+	watching.Breakpoints, watching.Watched = a.breakpoints, a.watched
 	res, err := e.run(ctx, e.target, t, watching)
 	if res.Ran != nil && len(t.Steps) == len(drawn.Steps) { // the plan has the numbers of the drawn steps
 		ran(&hits{t, plan, res.Ran})
@@ -193,7 +193,7 @@ func (e *Engine) aimedEpisode(ctx context.Context, seed uint64, a aim, ran func(
 		e.learn(&stats, reach.Read(plan, res, e.opts.Target.Catalog))
 	}
 	if a.clue != nil {
-		stats.Remarks = append(stats.Remarks, probes.Aimed)
+		stats.Remarks = append(stats.Remarks, breakpoints.Aimed)
 	}
 	found = e.probed.Take()
 	var reference *drive.Result

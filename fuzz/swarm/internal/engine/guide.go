@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 )
 
 const (
@@ -26,8 +26,8 @@ const (
 //
 // Invariant: the aim of episode n follows from the virtual-time episodes up to n-lag, in whichever order they have ended.
 type guide struct {
-	probes *probes.Set
-	seedOf func(n uint64) uint64
+	breakpoints *breakpoints.Set
+	seedOf      func(n uint64) uint64
 
 	mu    sync.Mutex
 	lines []line
@@ -38,9 +38,9 @@ type guide struct {
 	aims    map[uint64]chan aim
 }
 
-// line is what a guide knows of a line that has probes.
+// line is what a guide knows of a line that has breakpoints.
 type line struct {
-	probes.Line
+	breakpoints.Line
 	// runs counts the episodes that have run it, and clues has those of the latest.
 	runs  int
 	clues []*draw.Clue
@@ -50,9 +50,9 @@ type line struct {
 
 // aim is what a guide wants of one episode. The zero value wants nothing.
 type aim struct {
-	clue    *draw.Clue
-	probes  *probes.Set
-	watched []int
+	clue        *draw.Clue
+	breakpoints *breakpoints.Set
+	watched     []int
 }
 
 // hits has the lines that an episode has run, as in [drive.Result].Ran.
@@ -62,8 +62,8 @@ type hits struct {
 	ran   map[int]int
 }
 
-func newGuide(set *probes.Set, lines []probes.Line, first uint64, seedOf func(uint64) uint64) *guide {
-	g := &guide{probes: set, seedOf: seedOf, next: first, ended: map[uint64]*hits{}, aims: map[uint64]chan aim{}}
+func newGuide(set *breakpoints.Set, lines []breakpoints.Line, first uint64, seedOf func(uint64) uint64) *guide {
+	g := &guide{breakpoints: set, seedOf: seedOf, next: first, ended: map[uint64]*hits{}, aims: map[uint64]chan aim{}}
 	for _, l := range lines {
 		g.lines = append(g.lines, line{Line: l})
 	}
@@ -145,7 +145,7 @@ func (g *guide) choose(n uint64) aim {
 		runs   int
 		latest *draw.Clue
 	}
-	a, seed := aim{probes: g.probes}, g.seedOf(n)
+	a, seed := aim{breakpoints: g.breakpoints}, g.seedOf(n)
 	r := rand.New(rand.NewPCG(seed, guideStream))
 	seen, total := map[group]bool{}, 0.0
 	for i := range g.lines {

@@ -12,11 +12,11 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 )
 
 // simulate has a guide learn from episodes in which ran says what runs, and returns the aims. The episodes under way end in a random order.
-func simulate(lines []probes.Line, episodes, order uint64, ran func(n uint64) map[int]int) []aim {
+func simulate(lines []breakpoints.Line, episodes, order uint64, ran func(n uint64) map[int]int) []aim {
 	g, r := newGuide(nil, lines, 0, func(n uint64) uint64 { return n }), rand.New(rand.NewPCG(order, 0))
 	var aims []aim
 	for n := uint64(0); n < episodes; n += lag {
@@ -63,7 +63,7 @@ func TestGuideAimsAtTheRarestLines(t *testing.T) {
 		}
 		return steps
 	}
-	aims := simulate(make([]probes.Line, 2+block), episodes, 1, ran)
+	aims := simulate(make([]breakpoints.Line, 2+block), episodes, 1, ran)
 	steps, counts := stepsOf(aims)
 	if counts[1] > 0 || counts[2] < 4*counts[3] || counts[3] == 0 || counts[0] < episodes/4 {
 		t.Errorf("episodes by the step that they follow: %v", counts)
@@ -71,7 +71,7 @@ func TestGuideAimsAtTheRarestLines(t *testing.T) {
 	if !slices.Contains(aims[0].watched, 0) || slices.Contains(aims[episodes-1].watched, 0) {
 		t.Error("the line that always runs must be watched at first, and only then")
 	}
-	if again, _ := stepsOf(simulate(make([]probes.Line, 2+block), episodes, 2, ran)); !slices.Equal(steps, again) {
+	if again, _ := stepsOf(simulate(make([]breakpoints.Line, 2+block), episodes, 2, ran)); !slices.Equal(steps, again) {
 		t.Errorf("the aims depend on the order in which episodes end:\n%v\n%v", steps, again)
 	}
 }
@@ -79,7 +79,7 @@ func TestGuideAimsAtTheRarestLines(t *testing.T) {
 func TestGuideApproachesALineThroughItsFunction(t *testing.T) {
 	t.Parallel()
 	const reachedAt = 2 * lag
-	steps, _ := stepsOf(simulate([]probes.Line{{}, {LeadsTo: []int{0}}}, 5*lag, 1, func(n uint64) map[int]int {
+	steps, _ := stepsOf(simulate([]breakpoints.Line{{}, {LeadsTo: []int{0}}}, 5*lag, 1, func(n uint64) map[int]int {
 		return map[uint64]map[int]int{1: {1: 1}, reachedAt: {0: 2, 1: 1}}[n]
 	}))
 	if before, after := steps[:reachedAt+lag], steps[reachedAt+lag:]; !slices.Contains(before, 1) || slices.Contains(after, 1) || !slices.Contains(after, 2) {
@@ -115,7 +115,7 @@ func (m *probedModel) Run(ctx context.Context, t *trace.Trace, o drive.Options) 
 func TestAimedSeriesRunsALineMoreOftenAndRepeats(t *testing.T) {
 	t.Parallel()
 	const episodes = 6 * lag
-	run := func(lines []probes.Line, atOnce int) (hits int, digests [episodes][sha256.Size]byte) {
+	run := func(lines []breakpoints.Line, atOnce int) (hits int, digests [episodes][sha256.Size]byte) {
 		e, target := engineOf(nil, sound, false), &probedModel{model: sound}
 		e.target, e.menu.Clocks, e.menu.Seeded = target, draw.MostlyVirtual, true
 		s := e.Series(t.Context(), 1, 0)
@@ -136,11 +136,11 @@ func TestAimedSeriesRunsALineMoreOftenAndRepeats(t *testing.T) {
 		return target.hits, digests
 	}
 	unaimed, _ := run(nil, 1)
-	aimed, alone := run(make([]probes.Line, 1), 1)
+	aimed, alone := run(make([]breakpoints.Line, 1), 1)
 	if unaimed == 0 || aimed < 2*unaimed {
-		t.Errorf("the line runs in %d of %d episodes with probes, and in %d without", aimed, episodes, unaimed)
+		t.Errorf("the line runs in %d of %d episodes with breakpoints, and in %d without", aimed, episodes, unaimed)
 	}
-	if _, together := run(make([]probes.Line, 1), 2*lag); together != alone {
+	if _, together := run(make([]breakpoints.Line, 1), 2*lag); together != alone {
 		t.Error("the traces depend on how many episodes run at once")
 	}
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 )
 
 // Series is the engine of a gate. Its campaign's seeds are the numbers of the episodes.
 //
-// Invariant: an episode follows from the gate's seed and its own number, and mismatches reach triage in that order. If the target has probes, it
+// Invariant: an episode follows from the gate's seed and its own number, and mismatches reach triage in that order. If the target has breakpoints, it
 // also depends on the earlier episodes of its series.
 type Series struct {
 	*Engine
@@ -35,10 +35,10 @@ type progress struct {
 	open atomic.Int32
 }
 
-// Series returns the episodes of a seed starting with episode number first. If gate has the target's probes, their hits aim the episodes.
+// Series returns the episodes of a seed starting with episode number first. If gate has the target's breakpoints, their hits aim the episodes.
 func (e *Engine) Series(gate context.Context, seed, first uint64) *Series {
 	s := &Series{Engine: e, gate: gate, seed: seed, first: first, episodes: map[uint64]*progress{}}
-	set := probes.In(gate)
+	set := breakpoints.In(gate)
 	s.guide = newGuide(set, set.Lines(), first, s.seedOf)
 	close(s.progressOf(first - 1).examined)
 	return s

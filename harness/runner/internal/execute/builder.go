@@ -61,7 +61,7 @@ func (s stage) StartPeer(ctx context.Context, name string, directives [][2]strin
 func (s stage) Names() *names.Table { return s.names }
 
 func (s stage) Conn(ctx context.Context, node string) (*client.Conn, error) {
-	return s.nodes[node].prober(ctx)
+	return s.nodes[node].checkConn(ctx)
 }
 
 func (s stage) Ping(ctx context.Context, node string) error { return s.nodes[node].ping(ctx) }

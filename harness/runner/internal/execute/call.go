@@ -47,7 +47,7 @@ func (c *call) mustAnswer() bool { return !c.node.down && !c.node.frozen && !c.s
 
 // mayHang reports whether a missing reply is reason to ping a node that is otherwise checked only when the case ends.
 func (c *call) mayHang() bool {
-	if c.node == nil || !c.node.unprobed {
+	if c.node == nil || !c.node.checksDeferred {
 		return false
 	}
 	return c.mustAnswer() && c.awaitsReply()

@@ -59,13 +59,13 @@ func (c *call) outlasts(ctx context.Context) bool {
 		return false
 	}
 	for end := time.Now().Add(more); time.Now().Before(end); {
-		probe, err := c.node.prober(ctx)
+		checker, err := c.node.checkConn(ctx)
 		if err != nil {
 			return false
 		}
-		reply, err := probe.Do("PING")
+		reply, err := checker.Do("PING")
 		if err != nil {
-			probe.Close()
+			checker.Close()
 			return false
 		}
 		if !strings.HasPrefix(string(reply.Str), "BUSY") {
@@ -154,7 +154,7 @@ func (n *node) noReply(ctx context.Context, out Output, err error) (Output, erro
 	case client.IsTimeout(err):
 		out.Lines = append(out.Lines, verb.Nothing)
 		out.replyPending = true
-		if n.down || n.frozen || n.unprobed {
+		if n.down || n.frozen || n.checksDeferred {
 			return out, nil
 		}
 		return out, n.ping(ctx)

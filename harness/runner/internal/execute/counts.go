@@ -14,7 +14,7 @@ func (s *side) readCounts(ctx context.Context) map[string]counts.Reading {
 		if !n.reachable() {
 			continue
 		}
-		c, err := n.prober(ctx)
+		c, err := n.checkConn(ctx)
 		if err != nil {
 			continue
 		}

@@ -86,7 +86,7 @@ func (c *call) fence(ctx context.Context, link string, within time.Duration) (Ou
 
 // counted returns how many packets of the fence's type the node reports having received.
 func (n *node) counted(ctx context.Context) (uint64, error) {
-	c, err := n.prober(ctx)
+	c, err := n.checkConn(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -121,7 +121,7 @@ func (a *actor) sent(link string, frame []byte, times int) {
 // instead: by then an event loop has polled the link since the last write.
 func (c *call) fenceOrPing(ctx context.Context, link string, within time.Duration) (Output, error) {
 	n := c.node
-	conn, err := n.prober(ctx)
+	conn, err := n.checkConn(ctx)
 	if err != nil {
 		return Output{}, err
 	}

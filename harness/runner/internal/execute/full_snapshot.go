@@ -23,7 +23,7 @@ func (c *call) fullSnapshot(ctx context.Context) (Output, error) {
 	var fault error
 	failed := func(name string, err error) {
 		n := s.nodes[name]
-		n.probe.Close()
+		n.checker.Close()
 		if fault == nil {
 			fault = n.explain(ctx, nil)
 		}
@@ -31,7 +31,7 @@ func (c *call) fullSnapshot(ctx context.Context) (Output, error) {
 	}
 	for _, name := range s.running() {
 		if n := s.nodes[name]; n.reachable() {
-			if conn, err := n.prober(ctx); err != nil {
+			if conn, err := n.checkConn(ctx); err != nil {
 				failed(name, err)
 			} else {
 				side.Nodes = append(side.Nodes, state.Node{Name: name, Conn: conn, Origin: n.origin, NodesConf: s.nodesConf(n)})

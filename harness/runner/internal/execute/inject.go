@@ -72,7 +72,7 @@ func (in injection) run(ctx context.Context) (before, after *packetmatrix.State,
 // failed returns the answer of a step that has not got to its end. A late reply would belong to the next step, so the connections close.
 func (in injection) failed(ctx context.Context, err error) (Output, error) {
 	in.puppet.closeHeartbeats()
-	in.node.probe.Close()
+	in.node.checker.Close()
 	out := Output{Kind: packetmatrix.Verb}
 	_, ofSocket := errors.AsType[*net.OpError](err)
 	switch {
@@ -162,14 +162,14 @@ func (in injection) send(ctx context.Context) error {
 
 // query sends commands on the harness's own connection.
 func (in injection) query(ctx context.Context, commands ...[]string) ([]resp.Value, error) {
-	if in.node.probe.Closed() {
+	if in.node.checker.Closed() {
 		conn, err := in.node.dialUntraced(ctx)
 		if err != nil {
 			return nil, err
 		}
-		in.node.probe = conn
+		in.node.checker = conn
 	}
-	return in.node.probe.Pipeline(commands...)
+	return in.node.checker.Pipeline(commands...)
 }
 
 // look reads the views that a step compares before and after its packet.

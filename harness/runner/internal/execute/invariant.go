@@ -21,17 +21,17 @@ func (s *side) checkInvariants(ctx context.Context, out Output) error {
 	for _, name := range s.order {
 		n := s.nodes[name]
 		n.denied = n.denied || n.auth
-		if !n.probed() || n.peer || s.builder != nil && s.builder.Pending() {
+		if !n.isChecked() || n.peer || s.builder != nil && s.builder.Pending() {
 			continue
 		}
-		if n.unprobed = s.probeAtEnd; n.unprobed {
+		if n.checksDeferred = s.checkAtEnd; n.checksDeferred {
 			n.freshCheckDue = true
-			if !n.probe.Closed() {
-				n.probe.Close() // an idle timeout could close it unnoticed
+			if !n.checker.Closed() {
+				n.checker.Close() // an idle timeout could close it unnoticed
 			}
 			continue
 		}
-		id, err := s.probe(ctx, n)
+		id, err := s.checkNode(ctx, n)
 		if err != nil {
 			return err
 		}
@@ -82,23 +82,23 @@ func (n *node) unanswered(ctx context.Context, what string, err error) error {
 	return f
 }
 
-// prober is the harness's own connection to a node.
-func (n *node) prober(ctx context.Context) (*client.Conn, error) {
-	if !n.probe.Closed() {
-		return n.probe, nil
+// checkConn is the harness's own connection to a node.
+func (n *node) checkConn(ctx context.Context) (*client.Conn, error) {
+	if !n.checker.Closed() {
+		return n.checker, nil
 	}
 	c, err := n.dialUntraced(ctx)
 	if err != nil {
 		return nil, n.explain(ctx, err)
 	}
-	n.probe = c
+	n.checker = c
 	return c, nil
 }
 
-// probe checks a node's invariants and returns its id, or "" if it refuses PING or lacks CLUSTER NODES.
+// checkNode checks a node's invariants and returns its id, or "" if it refuses PING or lacks CLUSTER NODES.
 // A trusted node is only asked for its id, so that both sides make one round trip between steps.
-func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
-	c, err := n.prober(ctx)
+func (s *side) checkNode(ctx context.Context, n *node) (id string, err error) {
+	c, err := n.checkConn(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -150,8 +150,8 @@ func (s *side) checkDeferred(ctx context.Context) *verdict.Fault {
 		if !n.freshCheckDue || !n.reachable() {
 			continue
 		}
-		if n.unprobed {
-			id, err := s.probe(ctx, n)
+		if n.checksDeferred {
+			id, err := s.checkNode(ctx, n)
 			if err != nil {
 				return s.fault(err)
 			}
@@ -184,7 +184,7 @@ func (n *node) checkFresh(ctx context.Context) error {
 
 // save makes a node write its nodes.conf. If the case has restricted the default user, it may refuse, and the file stays as it is.
 func (n *node) save(ctx context.Context, restricted bool) error {
-	c, err := n.prober(ctx)
+	c, err := n.checkConn(ctx)
 	if err != nil {
 		return err
 	}
@@ -194,8 +194,8 @@ func (n *node) save(ctx context.Context, restricted bool) error {
 			n.denied = true
 			return nil
 		}
-		// Only a case with "probe: end" may leave a node that begins to load after the last probe.
-		if n.unprobed && strings.HasPrefix(refused.Text, "LOADING ") && isLoading(c) {
+		// Only a case with "probe: end" may leave a node that begins to load after the last check.
+		if n.checksDeferred && strings.HasPrefix(refused.Text, "LOADING ") && isLoading(c) {
 			n.denied = true
 			return nil
 		}

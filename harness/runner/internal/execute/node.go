@@ -28,11 +28,11 @@ type node struct {
 	trace    *trace
 	injected *liar.Fault // the fault injected into its replies, or nil
 	conns    map[string]*client.Conn
-	probe    *client.Conn // the harness's own, for invariants; nil until first used
+	checker  *client.Conn // the harness's own, for invariants; nil until first used
 	down     bool         // a step killed it, or it may exit by itself
 	frozen   bool         // a step paused it
-	auth     bool         // it requires a password that the header lacks, so it cannot be probed
-	refuses  bool         // it answered the last probe with an error, such as NOAUTH, LOADING or BUSY
+	auth     bool         // it requires a password that the header lacks, so it cannot be checked
+	refuses  bool         // it answered the last check with an error, such as NOAUTH, LOADING or BUSY
 	login    []string     // see scenario.Header.Login
 	peer     bool         // it stands in for a puppet
 
@@ -49,9 +49,9 @@ type node struct {
 	diskFull   bool     // its process has a file size limit
 	unwritable []string // the files that a step has obstructed
 
-	missing   client.Missing // the commands that its server does not have
-	retryPing bool           // a node that hangs is pinged once more; see lateAnswer
-	unprobed  bool           // its invariants and its health are checked only at the end of the case
+	missing        client.Missing // the commands that its server does not have
+	retryPing      bool           // a node that hangs is pinged once more; see lateAnswer
+	checksDeferred bool           // its invariants and its health are checked only at the end of the case
 	// denied is set once an invariant was left out, because the node refuses its query.
 	denied        bool
 	uncounted     bool // it did not count the packet of a fence
@@ -66,10 +66,10 @@ type node struct {
 const replyTimeout = 5 * time.Second
 
 // reachable reports whether the harness can send the node commands of its own.
-func (n *node) reachable() bool { return n.probed() && !n.refuses }
+func (n *node) reachable() bool { return n.isChecked() && !n.refuses }
 
-// probed reports whether the harness checks the node after a step. A node cannot end the checks by refusing one.
-func (n *node) probed() bool { return !n.down && !n.frozen && !n.auth }
+// isChecked reports whether the harness checks the node after a step. A node cannot end the checks by refusing one.
+func (n *node) isChecked() bool { return !n.down && !n.frozen && !n.auth }
 
 // conn returns the named connection, dialing it on first use.
 func (n *node) conn(ctx context.Context, name string) (*client.Conn, error) {
@@ -92,8 +92,8 @@ func (n *node) closeConns() {
 	for _, c := range n.conns {
 		c.Close()
 	}
-	n.probe.Close()
-	n.probe = nil
+	n.checker.Close()
+	n.checker = nil
 }
 
 // explain returns the node's fault if it has crashed or hangs, and otherwise err.
@@ -150,13 +150,13 @@ func (n *node) ping(ctx context.Context) error {
 	return &faultError{hang}
 }
 
-// threadProbes is enough connections to meet one of eight threads in 99.9 % of the runs, if each goes to a random one.
-const threadProbes = 52
+// threadTries is enough connections to meet one of eight threads in 99.9 % of the runs, if each goes to a random one.
+const threadTries = 52
 
 // pingEachThread returns a fault if the node answers on only some new connections. A server that spreads its clients over threads does
 // that once a command has hung one. It would otherwise fail at some later step, and at another one in each run.
 func (n *node) pingEachThread(ctx context.Context) error {
-	for range threadProbes {
+	for range threadTries {
 		err := client.Ping(ctx, n.listening().Addr(), slowdown.Limit(ctx, replyTimeout))
 		switch {
 		case ctx.Err() != nil:

@@ -68,7 +68,7 @@ type side struct {
 	// These come from the case.
 	traits     *plan.Traits
 	omit       string // the omit header, applied to what puppets receive
-	probeAtEnd bool   // see scenario.Header.ProbeAtEnd
+	checkAtEnd bool   // see scenario.Header.ProbeAtEnd
 	bothLinks  bool   // see scenario.Header.BothLinks
 	strict     bool   // see Config.Strict
 	targetOnly bool   // see scenario.Header.TargetOnly
@@ -121,7 +121,7 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 		server: own.Server, builder: own.Builder, waits: own.Waits,
 		referenceKind: cfg.Reference, leftOut: cfg.LeftOut, seed: cfg.Seed, starts: cfg.Starts, lag: lag(cfg.Lag),
 		retryPing: cfg.RetryPing, proven: cfg.Proofs,
-		traits: traits, omit: c.Header.Omit, probeAtEnd: c.Header.ProbeAtEnd, targetOnly: c.Header.TargetOnly, needsX86: c.Declared.X86,
+		traits: traits, omit: c.Header.Omit, checkAtEnd: c.Header.ProbeAtEnd, targetOnly: c.Header.TargetOnly, needsX86: c.Declared.X86,
 		snapshots: cfg.FinalSnapshot || traits.Snapshots, strict: cfg.Strict, bothLinks: c.Header.BothLinks,
 		login: c.Header.Login, smallBuffers: c.Header.SmallBuffers,
 		names: names.New(), nodes: map[string]*node{}, puppets: map[string]*actor{}, retired: map[string]string{},

@@ -71,7 +71,7 @@ func confView(n *node) (Output, error) {
 
 // keysView sorts keys by slot and name, because the order of KEYS is unspecified.
 func keysView(ctx context.Context, n *node) (Output, error) {
-	c, err := n.prober(ctx)
+	c, err := n.checkConn(ctx)
 	if err != nil {
 		return Output{}, err
 	}

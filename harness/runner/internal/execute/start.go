@@ -124,7 +124,7 @@ func (s *side) failedStart(ctx context.Context, driver oracle.Driver, name strin
 
 // standalone ends the start of a node without cluster mode. A server that ignores the directive cannot run the case.
 func (s *side) standalone(ctx context.Context, n *node) (Output, error) {
-	c, err := n.prober(ctx)
+	c, err := n.checkConn(ctx)
 	if err != nil {
 		return Output{}, err
 	}
@@ -156,7 +156,7 @@ func (s *side) greet(ctx context.Context, n *node) error {
 	if err := s.learnID(ctx, n); err != nil || !s.snapshots || s.server.Lacks&plan.SnapshotNeeds != 0 || s.server.AvoidsQueries() {
 		return err
 	}
-	c, err := n.prober(ctx)
+	c, err := n.checkConn(ctx)
 	if err == nil {
 		n.origin = state.ReadOrigin(c, s.pongs)
 	}
@@ -165,7 +165,7 @@ func (s *side) greet(ctx context.Context, n *node) error {
 
 // learnID asks a node for its id, so that the case can refer to it.
 func (s *side) learnID(ctx context.Context, n *node) error {
-	c, err := n.prober(ctx)
+	c, err := n.checkConn(ctx)
 	if err != nil {
 		return err
 	}

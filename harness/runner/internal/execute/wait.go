@@ -47,13 +47,13 @@ const linksTimeout = 5 * time.Second
 // show what a missing link does.
 func (n *node) awaitLinks(ctx context.Context, count int) {
 	for end := time.Now().Add(slowdown.Limit(ctx, linksTimeout)); n.reachable() && time.Now().Before(end); {
-		probe, err := n.prober(ctx)
+		checker, err := n.checkConn(ctx)
 		if err != nil {
 			return
 		}
-		links, err := probe.Do("CLUSTER", "LINKS")
+		links, err := checker.Do("CLUSTER", "LINKS")
 		if err != nil {
-			probe.Close()
+			checker.Close()
 			return
 		}
 		if links.IsError() || len(links.Elems) >= count || pause(ctx, holdMax, nil) != nil {

@@ -1,4 +1,4 @@
-package probes
+package breakpoints
 
 import (
 	"context"
@@ -21,7 +21,7 @@ type Watch struct {
 // Aimed is a campaign's remark on an episode that was drawn from the hits of earlier ones.
 const Aimed = "the trace was aimed at a changed line"
 
-// Watch returns the context in which to start the servers. lines are indexes of [Set.Lines]. Those servers have no probes on other lines.
+// Watch returns the context in which to start the servers. lines are indexes of [Set.Lines]. Those servers have no breakpoints on other lines.
 func (s *Set) Watch(ctx context.Context, lines []int) (context.Context, *Watch, error) {
 	var addresses []uint64
 	for _, i := range lines {
@@ -35,7 +35,7 @@ func (s *Set) Watch(ctx context.Context, lines []int) (context.Context, *Watch, 
 		return ctx, nil, errors.Join(err, file.Close(), os.Remove(file.Name()))
 	}
 	w := &Watch{set: s, lines: lines, file: file}
-	return runenv.With(ctx, func(env *runenv.Env) { env.ProbeTable = file.Name() }), w, nil
+	return runenv.With(ctx, func(env *runenv.Env) { env.BreakpointTable = file.Name() }), w, nil
 }
 
 // At says which step begins. Before the first call, the step is zero. w may be nil.

@@ -1,4 +1,4 @@
-package probes
+package breakpoints
 
 import (
 	"context"
@@ -7,17 +7,17 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
-// pairsOfRuns is how often a failure must show with probes, and stay away without them. One that is in fact random passes for theirs in at
-// most one trial of a thousand. One that the probes cause only now and then is not recognized.
+// pairsOfRuns is how often a failure must show with breakpoints, and stay away without them. One that is in fact random passes for theirs in at
+// most one trial of a thousand. One that the breakpoints cause only now and then is not recognized.
 const pairsOfRuns = 5
 
-// Cause reports whether a failure of the target shows only with probes. If so, later servers get none. shows repeats the input on new
+// Cause reports whether a failure of the target shows only with breakpoints. If so, later servers get none. shows repeats the input on new
 // servers, which it starts in the given context, and reports whether the failure came again. s may be nil.
 func (s *Set) Cause(ctx context.Context, failure string, shows func(context.Context) bool) bool {
 	if s == nil || s.lines == nil {
 		return false
 	}
-	without := runenv.With(ctx, func(env *runenv.Env) { env.ProbeTable = s.table(emptyTable) })
+	without := runenv.With(ctx, func(env *runenv.Env) { env.BreakpointTable = s.table(emptyTable) })
 	for range pairsOfRuns {
 		if shows(without) || ctx.Err() != nil {
 			return false
@@ -30,12 +30,12 @@ func (s *Set) Cause(ctx context.Context, failure string, shows func(context.Cont
 		}
 	}
 	s.caused.Store(failure, true)
-	s.harm.CompareAndSwap(nil, new(fmt.Errorf("the target fails with probes and not without (%s)", failure)))
+	s.harm.CompareAndSwap(nil, new(fmt.Errorf("the target fails with breakpoints and not without (%s)", failure)))
 	s.Off()
 	return true
 }
 
-// showsWithAll calls shows with the probes that earlier servers have used up too, even if the set is off.
+// showsWithAll calls shows with the breakpoints that earlier servers have used up too, even if the set is off.
 func (s *Set) showsWithAll(ctx context.Context, shows func(context.Context) bool) bool {
 	all := make([]int, len(s.lines))
 	for i := range all {
@@ -50,7 +50,7 @@ func (s *Set) showsWithAll(ctx context.Context, shows func(context.Context) bool
 	return shows(ctx)
 }
 
-// Harm says how the probes have made the target fail. It is nil unless [Set.Cause] has found that.
+// Harm says how the breakpoints have made the target fail. It is nil unless [Set.Cause] has found that.
 func (s *Set) Harm() error {
 	if err := s.harm.Load(); err != nil {
 		return *err

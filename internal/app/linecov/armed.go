@@ -11,14 +11,14 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 )
 
 // This file measures the changed lines of an ordinary build.
 
-// Probed are the changed lines that have probes.
-type Probed struct {
-	set *probes.Set
+// Armed are the changed lines that have breakpoints.
+type Armed struct {
+	set *breakpoints.Set
 	// changes has all of them as gaps.
 	changes   evidence.Changes
 	addresses map[place][]uint64
@@ -30,8 +30,8 @@ type place struct {
 	line int
 }
 
-// Probe arms a set with the lines that differ from the commit. Some servers must have started with that set, so that it knows their programs.
-func (b *Base) Probe(ctx context.Context, set *probes.Set) (*Probed, error) {
+// Arm arms a set with the lines that differ from the commit. Some servers must have started with that set, so that it knows their programs.
+func (b *Base) Arm(ctx context.Context, set *breakpoints.Set) (*Armed, error) {
 	program, table, err := b.ownProgram(ctx, set.Programs())
 	if err != nil {
 		return nil, err
@@ -44,16 +44,16 @@ func (b *Base) Probe(ctx context.Context, set *probes.Set) (*Probed, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Probed{set, c.Changes, map[place][]uint64{}}
-	var lines []probes.Line
+	p := &Armed{set, c.Changes, map[place][]uint64{}}
+	var lines []breakpoints.Line
 	for _, gap := range c.aims.Gaps {
 		f := table.Profile[filepath.Join(b.Root, gap.File)]
-		var function probes.Line
+		var function breakpoints.Line
 		for _, n := range gap.Lines {
 			own := table.addresses[f.Lines[n]]
 			p.addresses[place{gap.File, n}] = own
 			function.LeadsTo = append(function.LeadsTo, len(lines))
-			lines = append(lines, probes.Line{Addresses: own})
+			lines = append(lines, breakpoints.Line{Addresses: own})
 		}
 		function.Addresses = table.addresses[f.firstLineOf(gap.Function)]
 		lines = append(lines, function)
@@ -138,7 +138,7 @@ func (t *lineTable) join(to, from *File) {
 }
 
 // Coverage says which of the lines have not run so far.
-func (p *Probed) Coverage() *evidence.Coverage {
+func (p *Armed) Coverage() *evidence.Coverage {
 	hit, servers, err := p.set.Hits()
 	if err == nil && servers == 0 {
 		err = errors.New("no server has taken them, perhaps because the system forbids writing to a program's code")

@@ -1,4 +1,4 @@
-package probes
+package breakpoints
 
 import (
 	"debug/elf"
@@ -14,13 +14,13 @@ import (
 
 // A table is a file that servers map. Its hits can be read at any time, also between two steps of a running server.
 
-// head and probe have the layout that preload/probe.c reads.
+// head and breakpoint have the layout that preload/breakpoint.c reads.
 type (
 	head struct {
-		Probes, Headers, Armed, Step uint32
-		Header                       [32]elf.Prog64
+		Breakpoints, Headers, Armed, Step uint32
+		Header                            [32]elf.Prog64
 	}
-	probe struct {
+	breakpoint struct {
 		Address       uint64
 		Original, Hit uint8
 		_             [2]uint8
@@ -28,7 +28,7 @@ type (
 	}
 )
 
-const breakpoint = 0xcc
+const trapByte = 0xcc
 
 // emptyTable is the number of an empty file, with which the library does nothing.
 const emptyTable = math.MaxUint32
@@ -39,10 +39,10 @@ func (s *Set) table(number uint32) string {
 	return filepath.Join(s.dir, fmt.Sprintf("table-%08x", number))
 }
 
-// ErrTrial is the error of [Set.Arm] for a program that could have probes if it ran in another way.
+// ErrTrial is the error of [Set.Arm] for a program that could have breakpoints if it ran in another way.
 var ErrTrial = errors.New("a trial breakpoint does not work in the target, as under Valgrind or in a sandbox")
 
-// Arm gives later servers probes on some lines of a program.
+// Arm gives later servers breakpoints on some lines of a program.
 func (s *Set) Arm(program string, lines []Line) error {
 	if s.hasFailedTrial(program) {
 		return ErrTrial
@@ -65,7 +65,7 @@ func (s *Set) Arm(program string, lines []Line) error {
 	s.head, s.lines, s.original = h, lines, map[uint64]uint8{}
 	for _, line := range lines {
 		for _, address := range line.Addresses {
-			if original, isCode := byteAt(f, address); isCode && original != breakpoint { // the program's own would trap forever
+			if original, isCode := byteAt(f, address); isCode && original != trapByte { // the program's own would trap forever
 				s.original[address] = original
 			}
 		}
@@ -76,7 +76,7 @@ func (s *Set) Arm(program string, lines []Line) error {
 	return os.Rename(s.table(0)+".new", s.table(0))
 }
 
-// Lines returns what [Set.Arm] was given. It is nil if servers get no probes. s may be nil.
+// Lines returns what [Set.Arm] was given. It is nil if servers get no breakpoints. s may be nil.
 func (s *Set) Lines() []Line {
 	if s == nil || s.off.Load() {
 		return nil
@@ -86,14 +86,14 @@ func (s *Set) Lines() []Line {
 
 // encode returns a table without hits.
 func (s *Set) encode(addresses []uint64) []byte {
-	var list []probe
+	var list []breakpoint
 	for _, address := range slices.Compact(slices.Sorted(slices.Values(addresses))) {
 		if original, isCode := s.original[address]; isCode {
-			list = append(list, probe{Address: address, Original: original})
+			list = append(list, breakpoint{Address: address, Original: original})
 		}
 	}
 	h := s.head
-	h.Probes = uint32(len(list))
+	h.Breakpoints = uint32(len(list))
 	data, _ := binary.Append(nil, binary.LittleEndian, h) // both have a fixed size
 	data, _ = binary.Append(data, binary.LittleEndian, list)
 	return data
@@ -110,7 +110,7 @@ func byteAt(f *elf.File, address uint64) (_ byte, isCode bool) {
 	return 0, false
 }
 
-// Hits returns the addresses that have been executed, and how many servers have had the probes.
+// Hits returns the addresses that have been executed, and how many servers have had the breakpoints.
 func (s *Set) Hits() (hit map[uint64]bool, servers int, _ error) {
 	steps, servers, err := readTable(s.table(0))
 	if err != nil {
@@ -136,7 +136,7 @@ func readTable(path string) (steps map[uint64]int, servers int, _ error) {
 	if err != nil {
 		return nil, 0, fmt.Errorf("%s: %w", path, err)
 	}
-	list := make([]probe, (len(data)-size)/binary.Size(probe{}))
+	list := make([]breakpoint, (len(data)-size)/binary.Size(breakpoint{}))
 	_, _ = binary.Decode(data[size:], binary.LittleEndian, list) // there is data for all of them
 	steps = map[uint64]int{}
 	for _, p := range list {

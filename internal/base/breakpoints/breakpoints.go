@@ -1,8 +1,8 @@
-// Package probes finds out which addresses an ordinary build of a server executes. A preloaded library gives each a breakpoint that removes
+// Package breakpoints finds out which addresses an ordinary build of a server executes. A preloaded library gives each a breakpoint that removes
 // itself. Choosing the addresses is left to internal/app/linecov.
 //
-// The first servers only show which programs they consist of, and whether a breakpoint works in them. Those that start after [Set.Arm] have the probes.
-package probes
+// The first servers only show which programs they consist of, and whether a breakpoint works in them. Those that start after [Set.Arm] have the breakpoints.
+package breakpoints
 
 import (
 	"context"
@@ -22,10 +22,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
-//go:embed preload/probe.c
+//go:embed preload/breakpoint.c
 var source string
 
-// Set has the probes of one build. It is safe for concurrent use.
+// Set has the breakpoints of one build. It is safe for concurrent use.
 type Set struct {
 	dir string
 	// off is shared with the result of [Set.Inert], which has inert set.
@@ -37,7 +37,7 @@ type Set struct {
 	original map[uint64]uint8
 	// watches numbers the tables of [Set.Watch].
 	watches atomic.Uint32
-	// trials has the tables of [Set.Cause], and caused the failures that it has put down to the probes. harm describes the first.
+	// trials has the tables of [Set.Cause], and caused the failures that it has put down to the breakpoints. harm describes the first.
 	trials, caused sync.Map
 	harm           atomic.Pointer[error]
 
@@ -80,7 +80,7 @@ func New(ctx context.Context, dir string) (*Set, error) {
 	return s, nil
 }
 
-// Inert returns a set for the reference, which gets the library and no probe. A server copies its environment to its heap, so two builds
+// Inert returns a set for the reference, which gets the library and no breakpoint. A server copies its environment to its heap, so two builds
 // report the same use of memory only if their environments have the same size. s may be nil.
 func (s *Set) Inert() *Set {
 	if s == nil {
@@ -89,21 +89,21 @@ func (s *Set) Inert() *Set {
 	return &Set{dir: s.dir, off: s.off, inert: true}
 }
 
-func (s *Set) library() string { return filepath.Join(s.dir, "probe.so") }
+func (s *Set) library() string { return filepath.Join(s.dir, "breakpoint.so") }
 
-// With returns a context in which drivers give their servers the probes of s. If s is nil, they give them none.
+// With returns a context in which drivers give their servers the breakpoints of s. If s is nil, they give them none.
 func With(ctx context.Context, s *Set) context.Context {
 	return runenv.With(ctx, func(env *runenv.Env) {
-		env.Probes = nil // an interface that holds a nil pointer is not nil
+		env.Breakpoints = nil // an interface that holds a nil pointer is not nil
 		if s != nil {
-			env.Probes = s
+			env.Breakpoints = s
 		}
 	})
 }
 
 // In returns the set of a context, or nil.
 func In(ctx context.Context) *Set {
-	s, _ := runenv.Of(ctx).Probes.(*Set)
+	s, _ := runenv.Of(ctx).Breakpoints.(*Set)
 	return s
 }
 
@@ -112,7 +112,7 @@ func (s *Set) Env(ctx context.Context, usual []string) []string {
 	if s == nil {
 		return usual
 	}
-	watched := runenv.Of(ctx).ProbeTable
+	watched := runenv.Of(ctx).BreakpointTable
 	if _, isTrial := s.trials.Load(watched); s.off.Load() && !isTrial {
 		return usual
 	}
@@ -152,7 +152,7 @@ func (s *Set) Programs() (paths []string) {
 	return slices.Compact(slices.Sorted(slices.Values(paths)))
 }
 
-// trialFailed is the line that preload/probe.c adds to the mappings of a process in which a breakpoint does not work.
+// trialFailed is the line that preload/breakpoint.c adds to the mappings of a process in which a breakpoint does not work.
 const trialFailed = "the trial has failed\n"
 
 // hasFailedTrial reports whether a breakpoint has not worked in a process with a program.

@@ -14,15 +14,15 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
 // The commit lacks the lines that end with "new", and has the one that begins with "//old". The program does what would kill a process with
-// breakpoints: it blocks all signals, takes SIGTRAP for itself, and runs a probed line in many threads at once.
-var probedSources = map[string]string{
+// breakpoints: it blocks all signals, takes SIGTRAP for itself, and runs a armed line in many threads at once.
+var armedSources = map[string]string{
 	"main.c": `#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -67,7 +67,7 @@ int helper(int n) {
 `,
 }
 
-func TestProbes(t *testing.T) {
+func TestBreakpoints(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	root, _ := filepath.EvalSymlinks(t.TempDir())
@@ -85,12 +85,12 @@ func TestProbes(t *testing.T) {
 		}
 	}
 	run(nil, "git init -q && mkdir lib")
-	for name, text := range probedSources {
+	for name, text := range armedSources {
 		old := slices.DeleteFunc(strings.SplitAfter(text, "\n"), func(line string) bool { return strings.HasSuffix(line, "// new\n") })
 		setuptest.Write(t, filepath.Join(root, name), strings.ReplaceAll(strings.Join(old, ""), "//old", ""))
 	}
 	run(nil, "git add . && git -c user.name=t -c user.email=t@localhost commit -qm base")
-	for name, text := range probedSources {
+	for name, text := range armedSources {
 		setuptest.Write(t, filepath.Join(root, name), strings.Replace(text, "//old        puts(\"deleted\");\n", "", 1))
 	}
 	base, err := Resolve(t.Context(), root, "HEAD")
@@ -103,14 +103,14 @@ func TestProbes(t *testing.T) {
 		"-O1 -g -gsplit-dwarf", "-O1 -gdwarf-4 -gsplit-dwarf",
 		"-O1 -g && objcopy --only-keep-debug program program.debug && objcopy --strip-all --add-gnu-debuglink=program.debug program",
 	} {
-		set, err := probes.New(t.Context(), t.TempDir())
+		set, err := breakpoints.New(t.Context(), t.TempDir())
 		if err != nil {
 			t.Fatal(err)
 		}
 		run(nil, "cc -pthread -o program main.c lib/helper.c "+flags)
 		env := set.Env(t.Context(), os.Environ())
 		run(env, "./program")
-		probed, err := base.Probe(t.Context(), set)
+		armed, err := base.Arm(t.Context(), set)
 		if err != nil {
 			t.Fatalf("%s: %v", flags, err)
 		}
@@ -118,7 +118,7 @@ func TestProbes(t *testing.T) {
 			t.Helper()
 			uncounted := []evidence.Gap{{File: "main.c", Lines: []int{7}}, {File: "main.c", Function: overview.Deleted, Lines: []int{32}}}
 			want := &evidence.Changes{Since: base.Commit, Lines: 5, Gaps: gaps, Uncounted: uncounted}
-			if diff := cmp.Diff(want, probed.Coverage().Changes); diff != "" {
+			if diff := cmp.Diff(want, armed.Coverage().Changes); diff != "" {
 				t.Errorf("%s: %s", flags, diff)
 			}
 		}

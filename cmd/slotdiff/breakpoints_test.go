@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	probedBuilds = " --new --base HEAD --oracle cmd:./redis --target cmd:./probed --out results"
-	probesHarm   = "they got no probes: the target fails with probes and not without (crash signal: trace)"
-	savingCase   = "node a\n----\nok\n\na BGSAVE\n----\n+Background saving started\n\na ECHO LOLWUT\n----\n\"LOLWUT\"\n"
+	armedBuilds     = " --new --base HEAD --oracle cmd:./redis --target cmd:./armed --out results"
+	breakpointsHarm = "they got no breakpoints: the target fails with breakpoints and not without (crash signal: trace)"
+	savingCase      = "node a\n----\nok\n\na BGSAVE\n----\n+Background saving started\n\na ECHO LOLWUT\n----\n\"LOLWUT\"\n"
 )
 
-// writeProbed makes dir a repository in which a comment of testdata/blocked_trap.c has changed. It writes ./probed, which is a server with
+// writeArmed makes dir a repository in which a comment of testdata/blocked_trap.c has changed. It writes ./armed, which is a server with
 // that library.
-func writeProbed(t *testing.T, dir, server string) {
+func writeArmed(t *testing.T, dir, server string) {
 	t.Helper()
 	setuptest.Write(t, filepath.Join(dir, "blocked_trap.c"), string(setuptest.Read(t, "testdata/blocked_trap.c")))
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", `git init -q; git add blocked_trap.c; git -c user.name=t -c user.email=t@localhost commit -qm base
@@ -33,33 +33,33 @@ sed -i 's/tests change/tests have changed/' blocked_trap.c; cc -D_GNU_SOURCE -g 
 		t.Fatalf("%v: %s", err, out)
 	}
 	script := "#!/bin/sh\nLD_PRELOAD=\"$LD_PRELOAD:" + filepath.Join(dir, "blocked_trap.so") + "\" exec " + filepath.Join(dir, server) + ` "$@"`
-	setuptest.WriteProgram(t, filepath.Join(dir, "probed"), script)
+	setuptest.WriteProgram(t, filepath.Join(dir, "armed"), script)
 }
 
-// crashAfterHarmfulProbes is the scene of the excuse. The probes kill the target at BGSAVE, and the fault comes in the next step.
-func crashAfterHarmfulProbes(t *testing.T, fault excusetest.Fault) excusetest.Result {
+// crashAfterHarmfulBreakpoints is the scene of the excuse. The breakpoints kill the target at BGSAVE, and the fault comes in the next step.
+func crashAfterHarmfulBreakpoints(t *testing.T, fault excusetest.Fault) excusetest.Result {
 	t.Helper()
 	dir, run := withRedis(t)
-	server, want := "redis", probesHarm
+	server, want := "redis", breakpointsHarm
 	r := excusetest.Result{ExitCode: outcome.ExitOK}
 	if fault == excusetest.Crash {
 		writeFaulty(t, dir, "FAULT=assert TRIGGER=LOLWUT")
 		server, want, r.ExitCode = "faulty", "assertion pubsub.c", outcome.ExitDifferent
 	}
-	writeProbed(t, dir, server)
+	writeArmed(t, dir, server)
 	setuptest.Write(t, filepath.Join(dir, "saving.case"), savingCase)
-	run("run saving.case"+probedBuilds, r.ExitCode, want)
+	run("run saving.case"+armedBuilds, r.ExitCode, want)
 	r.Counts = summaryWithoutBlame(t, dir)
 	return r
 }
 
 // The only case makes no server fork, and a replica of the swarm does.
-func TestSwarmBlamesNobodyForTheProbes(t *testing.T) {
+func TestSwarmBlamesNobodyForTheBreakpoints(t *testing.T) {
 	t.Parallel()
 	dir, run := withRedis(t)
-	writeProbed(t, dir, "redis")
-	run("run cluster/keyslot --swarm-episodes 2 --seed 1"+probedBuilds, outcome.ExitOK, probesHarm)
-	if counts := summaryWithoutBlame(t, dir); !counts.Has(outcome.Probes) {
+	writeArmed(t, dir, "redis")
+	run("run cluster/keyslot --swarm-episodes 2 --seed 1"+armedBuilds, outcome.ExitOK, breakpointsHarm)
+	if counts := summaryWithoutBlame(t, dir); !counts.Has(outcome.Breakpoints) {
 		t.Errorf("the failure is not counted: %+v", counts)
 	}
 }
@@ -73,7 +73,7 @@ func summaryWithoutBlame(t *testing.T, dir string) outcome.Counts {
 	}
 	for _, c := range sum.Causes {
 		if strings.Contains(c.Cause, "signal: trace") {
-			t.Errorf("the target is blamed for the probes: %s", c.Cause)
+			t.Errorf("the target is blamed for the breakpoints: %s", c.Cause)
 		}
 	}
 	return sum.Outcomes

@@ -26,18 +26,18 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.2.5"); // a server may bring an older C li
 
 enum { BREAKPOINT = 0xcc, PAGE = 4096, MAX_HEADERS = 32, TRIAL_SECONDS = 5 };
 
-// table.go writes this layout. All processes share the file, so a hit outlasts a crash, and a later server is spared that probe.
-struct probe {
+// table.go writes this layout. All processes share the file, so a hit outlasts a crash, and a later server is spared that breakpoint.
+struct breakpoint {
     uint64_t address; // in the program's file, ascending
     uint8_t original, hit; // padded to 4 bytes
     uint32_t step; // the table's step at the first hit
 };
 
 static struct table {
-    uint32_t probe_count, header_count, armed, step;
+    uint32_t breakpoint_count, header_count, armed, step;
     Elf64_Phdr headers[MAX_HEADERS]; // identify the program
-    struct probe probes[];
-} *table; // is null unless this process has probes
+    struct breakpoint breakpoints[];
+} *table; // is null unless this process has breakpoints
 
 static uintptr_t bias;
 // servers_action is what the server believes to be the action of SIGTRAP.
@@ -50,12 +50,12 @@ static long kernel(long number, long a, long b, long c, long d, long e) {
     return number;
 }
 
-static struct probe *probe_at(uint64_t address) {
-    for (uint32_t low = 0, high = table->probe_count; low < high;) {
+static struct breakpoint *breakpoint_at(uint64_t address) {
+    for (uint32_t low = 0, high = table->breakpoint_count; low < high;) {
         uint32_t middle = low + (high - low) / 2;
-        if (table->probes[middle].address == address)
-            return &table->probes[middle];
-        if (table->probes[middle].address < address)
+        if (table->breakpoints[middle].address == address)
+            return &table->breakpoints[middle];
+        if (table->breakpoints[middle].address < address)
             low = middle + 1;
         else
             high = middle;
@@ -63,15 +63,15 @@ static struct probe *probe_at(uint64_t address) {
     return NULL;
 }
 
-// Two threads may meet one probe. Both then restore the same byte.
+// Two threads may meet one breakpoint. Both then restore the same byte.
 static void on_trap(int number, siginfo_t *info, void *context) {
     greg_t *next = &((ucontext_t *)context)->uc_mcontext.gregs[REG_RIP];
-    struct probe *probe = info->si_code == SI_KERNEL ? probe_at((uintptr_t)*next - 1 - bias) : NULL;
-    if (probe) {
-        if (!probe->hit)
-            probe->step = table->step;
-        probe->hit = 1;
-        *(volatile uint8_t *)--*next = probe->original;
+    struct breakpoint *breakpoint = info->si_code == SI_KERNEL ? breakpoint_at((uintptr_t)*next - 1 - bias) : NULL;
+    if (breakpoint) {
+        if (!breakpoint->hit)
+            breakpoint->step = table->step;
+        breakpoint->hit = 1;
+        *(volatile uint8_t *)--*next = breakpoint->original;
     } else if (servers_action.sa_handler == SIG_DFL) {
         REAL(sigaction)(number, &servers_action, NULL);
         raise(number);
@@ -137,16 +137,16 @@ static bool make_writable(const struct table *found) {
 }
 
 static void arm(struct table *found) {
-    for (uint32_t i = 0; i < found->probe_count; i++)
-        if (!found->probes[i].hit && *(uint8_t *)(bias + found->probes[i].address) != found->probes[i].original)
+    for (uint32_t i = 0; i < found->breakpoint_count; i++)
+        if (!found->breakpoints[i].hit && *(uint8_t *)(bias + found->breakpoints[i].address) != found->breakpoints[i].original)
             return; // the program has been built again
     struct sigaction action = {.sa_sigaction = on_trap, .sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART | SA_NODEFER};
     if (!make_writable(found) || real_sigaction(SIGTRAP, &action, &servers_action))
         return;
     table = found;
-    for (uint32_t i = 0; i < table->probe_count; i++)
-        if (!table->probes[i].hit)
-            *(uint8_t *)(bias + table->probes[i].address) = BREAKPOINT;
+    for (uint32_t i = 0; i < table->breakpoint_count; i++)
+        if (!table->breakpoints[i].hit)
+            *(uint8_t *)(bias + table->breakpoints[i].address) = BREAKPOINT;
     __atomic_fetch_add(&table->armed, 1, __ATOMIC_RELAXED);
 }
 
@@ -166,25 +166,25 @@ static void end_trial(int number) {
     kernel(SYS_exit_group, 0, 0, 0, 0, 0);
 }
 
-// pass_trial has the trial's probe, and ends the trial with a step if that has been hit.
+// pass_trial has the trial's breakpoint, and ends the trial with a step if that has been hit.
 static void pass_trial(void) {
-    if (table && table->probes[0].hit)
+    if (table && table->breakpoints[0].hit)
         table->step = 1;
     end_trial(0);
 }
 
 // run_trial does not return. An emulator may report the breakpoint as another trap, or go on executing it after it is gone.
 static void run_trial(struct table *trial) {
-    void (*volatile probed)(void) = pass_trial; // an inlined copy would have no probe
-    uintptr_t address = (uintptr_t)probed;
-    trial->header_count = trial->probe_count = 1;
+    void (*volatile armed)(void) = pass_trial; // an inlined copy would have no breakpoint
+    uintptr_t address = (uintptr_t)armed;
+    trial->header_count = trial->breakpoint_count = 1;
     trial->headers[0] = (Elf64_Phdr){.p_type = PT_LOAD, .p_flags = PF_X, .p_vaddr = address, .p_memsz = 1};
-    trial->probes[0] = (struct probe){.address = address, .original = *(const uint8_t *)address};
+    trial->breakpoints[0] = (struct breakpoint){.address = address, .original = *(const uint8_t *)address};
     kernel(SYS_setrlimit, RLIMIT_CORE, (long)&(struct rlimit){0}, 0, 0, 0);
     kernel(SYS_alarm, TRIAL_SECONDS, 0, 0, 0, 0);
     real_sigaction(SIGTRAP, &(struct sigaction){.sa_handler = end_trial}, NULL);
     arm(trial);
-    probed();
+    armed();
 }
 
 // The trial runs in a child, which a breakpoint may kill. While SIGCHLD is ignored, the child adds nothing to the server's statistics.
@@ -214,7 +214,7 @@ static void leave_mappings(const char *path) {
     for (long size; (size = kernel(SYS_read, from, (long)buffer, sizeof buffer, 0, 0)) > 0;)
         kernel(SYS_write, to, (long)buffer, size, 0, 0);
     kernel(SYS_close, from, 0, 0, 0, 0);
-    static const char failed[] = "the trial has failed\n"; // probes.go looks for this line
+    static const char failed[] = "the trial has failed\n"; // breakpoints.go looks for this line
     if (!breakpoint_works())
         kernel(SYS_write, to, (long)failed, sizeof failed - 1, 0, 0);
     kernel(SYS_close, to, 0, 0, 0, 0);
