@@ -31,28 +31,29 @@ import (
 
 // executed is the result of the third phase. Every result in it has been added to the run directory.
 type executed struct {
-	// out has printed the head of the report and the single cases.
+	// out is the printer, which has printed the head of the report and the lines of single cases.
 	out     report.Printer
 	cases   gate.Outcome
 	fuzzers fuzzphase.Result
 	stray   strayFailures
 	tests   []swarm.Part
-	// accepting has the results of the failed cases with their differences accepted, from which a CI job is offered a baseline.
+	// accepting has a second result for each case that differed, from a run in which its differences were accepted. A CI job is offered a baseline
+	// that is made from these results.
 	accepting []*verdict.Result
-	// entries has what was planned or seen, and has no outcome.
+	// entries tracks all that the run has planned or seen. An entry that is still open has no outcome, and makes the run incomplete.
 	entries register.Entries
-	// crashSteps has the steps that each new crash needs, by its cause.
+	// crashSteps maps the cause of each new crash to the fewest steps that were found to reproduce it.
 	crashSteps map[string]string
 	untested   *evidence.Untested
-	// shortage is nil unless slotdiff has run out of something.
+	// shortage is nil unless slotdiff itself has run out of a resource, such as open files or memory.
 	shortage *resources.Shortage
-	// problems has the errors so far, and unwritten the first one in writing the run directory.
+	// problems joins the errors so far. unwritten is the first error in writing the run directory.
 	problems, unwritten error
 }
 
 // execute is the third phase. It runs the cases, with the fuzzers beside them, and then whatever else needs a server.
 func execute(ctx context.Context, r *opened) *executed {
-	ctx = breakpoints.With(ctx, r.search.Breakpoints()) // the judge asks whether they have caused a failure
+	ctx = breakpoints.With(ctx, r.search.Breakpoints()) // the judge checks whether the breakpoints have caused a failure
 	e := &executed{out: r.printHead(ctx)}
 	if r.replay != nil && r.replay.before != nil {
 		e.out.Note(r.replay.before(ctx, r.suite))
@@ -93,7 +94,8 @@ func execute(ctx context.Context, r *opened) *executed {
 	return e
 }
 
-// caseSettings returns how the suite runs the cases. The progress line counts the counters in reruns until hide is called.
+// caseSettings returns the settings with which the suite runs the cases. Until hide is called, the progress line also says how many cases are being
+// rerun because a counter differs.
 func (r *opened) caseSettings(out report.Printer, finished func(*verdict.Result)) (_ gate.Run, hide func()) {
 	var counters atomic.Int64
 	isQuiet := r.Output.IsPublic() || reporting.IsTerminal(r.Output.Stdout) && !r.Output.Verbose
@@ -108,7 +110,8 @@ func (r *opened) caseSettings(out report.Printer, finished func(*verdict.Result)
 	return settings, report.Doing(out, func() string { return countersStatus(counters.Load()) })
 }
 
-// addedNames returns the names that only the target has, if the sides are two builds of one server.
+// addedNames returns the commands, directives and fields that only the target has. It is empty unless the reference is a live build of the same
+// server.
 func (r *opened) addedNames(ctx context.Context) addition.Names {
 	s, kind := r.suite, r.suite.ReferenceKind()
 	if r.Servers.Control || !kind.IsLive() || kind == refkind.Trusted && s.Oracle.Identity().Product != s.Target.Identity().Product {
@@ -132,7 +135,8 @@ func (r *opened) triageOptions() triage.Options {
 	}
 }
 
-// reduceCrashes returns the steps that each new crash needs, by its cause. took is the time of the run so far.
+// reduceCrashes maps the cause of each new crash to the fewest steps that it finds to reproduce the crash. It works only between two builds. took is
+// how long the run has taken so far, which counts against --max-time.
 func (r *opened) reduceCrashes(ctx context.Context, cases gate.Outcome, took time.Duration) map[string]string {
 	s := r.suite
 	if s.ReferenceKind() != refkind.OtherBuild || r.Command != commandRun || r.FailFast {

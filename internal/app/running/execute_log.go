@@ -18,7 +18,8 @@ type resultLog struct {
 	run           *opened
 	out           report.Printer
 	announceFixes func(evidence.CaseEntry)
-	// held has the failures that a public log must not show yet, because the reference may still fail in the same way.
+	// held has the failures that a public log must not show yet. The reference may still fail in the same way, and the failure would then be a
+	// vulnerability of a released build.
 	held []*verdict.Result
 	// err is the first error in writing the run directory.
 	err error
@@ -28,7 +29,7 @@ func newResultLog(r *opened, out report.Printer) *resultLog {
 	return &resultLog{run: r, out: out, announceFixes: r.fixAnnouncer(out)}
 }
 
-// finished receives the result that counts for a case.
+// finished receives the final result of a case, after any retries.
 func (l *resultLog) finished(res *verdict.Result) {
 	if l.run.Output.IsPublic() && l.run.suite.ReferenceKind().IsLive() && res.TargetFailed() {
 		report.Held(l.out, res.Case, res.Mode)
@@ -55,7 +56,7 @@ func (l *resultLog) add(res *verdict.Result) {
 	}
 }
 
-// finish adds the held results, and those that belong to no case. It returns the first error in writing any result.
+// finish adds the held results, and others, which belong to no case, such as a fuzzer's findings. It returns the first error in writing any result.
 func (l *resultLog) finish(others []swarm.Part) error {
 	for _, res := range l.held {
 		l.add(res)
@@ -67,8 +68,8 @@ func (l *resultLog) finish(others []swarm.Part) error {
 	return l.err
 }
 
-// markPrivate notes which failures of a result may not be published. Without a live reference, a log loses its failures only if the user
-// has asked for that.
+// markPrivate notes which failures of a result may be in a released build, and so must stay out of public output. Without a live reference that could
+// be any failure, so none is marked unless the user has asked to omit them.
 func markPrivate(suite *gate.Suite, res *verdict.Result) {
 	if !suite.ReferenceKind().IsLive() && !evidence.OmitsShipped() {
 		res.Private = nil

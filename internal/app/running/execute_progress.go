@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 )
 
-// printHead prints the head of the report, and returns the printer for the rest.
+// printHead prints the first lines of the report, which name the servers and what the probe found. It returns the printer for the rest.
 func (r *opened) printHead(ctx context.Context) report.Printer {
 	s, out := r.suite, r.Output.Printer()
 	out.Begin(len(r.Cases)*len(s.Modes()), r.headline(ctx))
@@ -56,7 +56,7 @@ func (r *opened) headline(ctx context.Context) string {
 	return line
 }
 
-// unsafeNote says what a run of all cases leaves out.
+// unsafeNote tells the user that a run of all cases leaves out the unsafe ones, and how to run those.
 func unsafeNote() string {
 	cases, err := selection.Unsafe()
 	if err != nil {
@@ -70,7 +70,7 @@ func allTargetOnly(cases []*scenario.Case) bool {
 	return len(cases) > 0 && !slices.ContainsFunc(cases, func(c *scenario.Case) bool { return !c.Header.TargetOnly })
 }
 
-// countersStatus is the part of the progress line for the cases whose counters are being tried.
+// countersStatus is the part of the progress line that counts the cases which are being rerun because a counter differs.
 func countersStatus(cases int64) string {
 	if cases == 0 {
 		return ""
@@ -78,8 +78,9 @@ func countersStatus(cases int64) string {
 	return fmt.Sprintf("counters: %d in reruns", cases)
 }
 
-// announceRetries returns a callback that prints one line for each of the first few causes. The end of the run lists them all.
-// With quiet it prints none: a terminal counts them in its progress line, and a public log must wait to see whether the reference fails too.
+// announceRetries returns the callback for a result that still has to be confirmed. The callback prints one line for each of the first few causes; the
+// end of the run lists them all. If quiet is set, it prints no line: a terminal counts such cases in its progress line, and a public log must wait to
+// see whether the reference fails too.
 func announceRetries(out report.Printer, quiet bool) func(*verdict.Result) {
 	const maxLines, maxCause = 5, 120
 	announced := map[string]bool{}

@@ -22,14 +22,14 @@ const strayPrefix = "server/"
 // strayFailures are the crashes outside any case, such as in a probe.
 type strayFailures struct {
 	parts []swarm.Part
-	// accepted is set if the baseline accepts one of them.
+	// accepted is set if the baseline accepts one of the failures.
 	accepted bool
-	// skipped has a sentence if one is left out instead.
+	// skipped has a sentence for the report if one of the failures does not count, because the user has left out its input.
 	skipped []string
 }
 
-// judgeStrayFailures judges none after a run was stopped: most of its crashes come from the cases that were cut off. They remain as
-// open entries. took is the time of the run so far.
+// judgeStrayFailures reruns and judges the failures outside any case, such as a crash in a probe. It judges none if the run was stopped, because most
+// of them then come from the cases that were cut off; they remain as open entries. took is how long the run has taken so far.
 func (r *opened) judgeStrayFailures(ctx context.Context, cases gate.Outcome, took time.Duration) (stray strayFailures, err error) {
 	for _, res := range cases.Results {
 		for _, c := range res.Causes {
@@ -65,7 +65,7 @@ func (r *opened) judgeStrayFailures(ctx context.Context, cases gate.Outcome, too
 	return stray, err
 }
 
-// withinMaxTime returns a context that ends with --max-time, of which some has passed.
+// withinMaxTime returns a context that ends when --max-time is reached. took is the part of that time that has already passed.
 func (r *opened) withinMaxTime(ctx context.Context, took time.Duration) (context.Context, context.CancelFunc) {
 	if r.MaxTime == 0 {
 		return context.WithCancel(ctx)

@@ -20,7 +20,8 @@ import (
 
 // This file relates a run to the earlier runs on the same servers.
 
-// historyFile returns the file for the servers, as the flags describe them.
+// historyFile returns the path of the file that keeps the results of earlier runs. Each combination of target, reference and related flags has its own
+// file.
 func historyFile(ctx context.Context, o Options) string {
 	names := []string{o.Servers.Target, o.Servers.Oracle, strconv.FormatBool(o.Rules.New), o.Rules.TopologyHook}
 	return history.File(o.Output.Dir, append(names, transport.Flags(ctx)...)...)
@@ -28,10 +29,11 @@ func historyFile(ctx context.Context, o Options) string {
 
 // Failed is --failed: it selects the cases that failed when they last ran.
 type Failed struct {
-	// Dir is the earlier run. Named says that the user has chosen it, so that only its results count.
+	// Dir is the directory of the earlier run. Named is set if the user has chosen Dir, so that only the results in Dir count, not the history of all
+	// runs.
 	Dir   string
 	Named bool
-	// Adopted has the flags that were taken from that run, as words of a command line.
+	// Adopted has the flags that were taken over from the earlier run, such as --target, as words of a command line.
 	Adopted []string
 }
 
@@ -66,8 +68,8 @@ func (f *Failed) cases(ctx context.Context, o Options, patterns []string) ([]str
 	return failed, nil
 }
 
-// recordProgress compares a run with the earlier results, and adds its own. A problem with their file is only a warning.
-// A job whose output is public keeps no history, which might name a crash that has shipped.
+// recordProgress compares this run with the history of earlier results, and then adds this run's results to the history. An error in the history file
+// is only a warning. A job whose output is public keeps no history, because the file might name a crash of a released build.
 func (r *opened) recordProgress(sum *evidence.Summary) {
 	sum.Unselected = selection.Unselected(sum)
 	if r.Servers.Control || r.Times > 1 || r.Output.IsPublic() {
@@ -91,11 +93,11 @@ func (r *opened) recordProgress(sum *evidence.Summary) {
 	}
 }
 
-// maxAnnounced is how many fixes a round prints before its end. Its result counts all.
+// maxAnnounced is how many fixed causes a run with --failed prints while it runs. The result at the end counts all of them.
 const maxAnnounced = 5
 
-// fixAnnouncer returns what prints the newly right causes of a case as soon as it ends. The cases of --failed that still fail may wait
-// for their timeouts much longer.
+// fixAnnouncer returns a function that prints the causes that a case no longer has, as soon as the case ends. With --failed, the cases that still fail
+// may wait long for their timeouts, and the good news should not wait for them.
 func (r *opened) fixAnnouncer(out report.Printer) func(evidence.CaseEntry) {
 	if r.failed == nil || r.Output.IsPublic() {
 		return func(evidence.CaseEntry) {}

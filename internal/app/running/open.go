@@ -36,9 +36,10 @@ type opened struct {
 	search *untested.Search
 	dir    *evidence.Run
 	builds evidence.Builds
-	// change is the diff of the target since the reference's commit, which the swarm favors. It may be empty.
+	// change is the diff of the target's source since the reference's commit. The swarm favors the commands and directives that the diff names. It may
+	// be empty.
 	change string
-	// held says why a hold line of the baselines skips a case, or returns "".
+	// held returns the reason if a hold line of a baseline skips a case, and otherwise "".
 	held func(*scenario.Case) string
 	// historyFile keeps the results of earlier runs on the same servers.
 	historyFile string
@@ -83,7 +84,7 @@ func open(ctx context.Context, o Options, s Selection) (_ context.Context, _ *op
 	return ctx, r, nil
 }
 
-// plan returns what the supervisor needs in order to finish the run directory after a crash.
+// plan returns what the supervising process needs in order to finish the run directory if slotdiff itself crashes.
 func (r *opened) plan() salvage.Plan {
 	p := salvage.Plan{
 		Dir: r.dir.Dir(), Args: r.Args, Shard: r.Shard, Selection: r.id, BaselineFormat: r.suite.Baseline.Format(),
@@ -108,8 +109,8 @@ func (r *opened) close() (err error) {
 	return err
 }
 
-// needsReference reports whether a live reference would add anything to a run, or the user has named one. The saved inputs of bugs open their
-// own servers.
+// needsReference reports whether a live reference must be started: the user has named one, or some case is compared with one. A saved input of a bug
+// does not count, because it opens its own servers.
 func (r *opened) needsReference() bool {
 	isAdopted := r.replay != nil && r.replay.adoptedOracle
 	if r.Servers.Control || r.Rules.New || r.Servers.NamesReference() && !isAdopted {
@@ -119,7 +120,8 @@ func (r *opened) needsReference() bool {
 	return !onlySaved && !needNoOracle(r.Cases)
 }
 
-// openServers reads the baselines, and starts and probes both sides. It returns the commit of the reference, or nil.
+// openServers reads the baselines, and starts and probes both sides. It returns the git commit that the reference was built from, or nil if that is
+// unknown.
 func (r *opened) openServers(ctx context.Context) (*linecov.Base, error) {
 	rules, err := gate.New(r.gateOptions())
 	if err != nil {
@@ -147,7 +149,7 @@ func (r *opened) openServers(ctx context.Context) (*linecov.Base, error) {
 	return base, err
 }
 
-// gateOptions adds what follows from the selection to the user's rules.
+// gateOptions returns the user's rules, with the options that depend on the selected cases, such as whether to probe for TLS.
 func (r *opened) gateOptions() gate.Options {
 	o := r.Rules
 	o.ProbeTLS = slices.ContainsFunc(r.Cases, runner.NeedsTLS)
@@ -158,7 +160,8 @@ func (r *opened) gateOptions() gate.Options {
 	return o
 }
 
-// markSpentEntries marks the entries for one change that the reference's commit already has, in whichever file. base may be nil.
+// markSpentEntries marks the baseline entries that are used up. An entry with once= accepts one change. If a baseline file in the reference's commit
+// already has that entry, the change is in the reference too. base is that commit, and may be nil.
 func (r *opened) markSpentEntries(ctx context.Context, b *baseline.Baseline, base *linecov.Base) {
 	if base == nil || !r.Rules.New {
 		b.MadeAgainst("", nil)
@@ -183,7 +186,8 @@ func (r *opened) markSpentEntries(ctx context.Context, b *baseline.Baseline, bas
 	}
 }
 
-// breakpointBase returns the base of the target's work tree, if the run is to give its changed lines breakpoints without --changed-since.
+// breakpointBase returns the commit against which the target's changed lines get breakpoints even without --changed-since. It returns nil unless this
+// is a run with --new or --base, and the target's work tree differs from base.
 func (r *opened) breakpointBase(ctx context.Context, base *linecov.Base) *linecov.Base {
 	if base == nil || r.Command != commandRun || !r.Rules.New && r.Servers.Base == "" {
 		return nil
@@ -195,8 +199,8 @@ func (r *opened) breakpointBase(ctx context.Context, base *linecov.Base) *lineco
 	return own
 }
 
-// completeCases adds the live sheets, and repeats the cases for --times. A run of all cases also gains those for Valkey's dialect if a
-// server speaks it, and those about TLS if two builds have it.
+// completeCases adds the cases that depend on the servers, and repeats all cases for --times. It adds the sheets that are generated from the servers'
+// own tables. A run of all cases also gains the Valkey cases if a server speaks Valkey's bus, and the TLS cases if two builds have TLS.
 func (r *opened) completeCases(ctx context.Context) (err error) {
 	var gained []*scenario.Case
 	if r.everyProfile {
@@ -204,7 +208,7 @@ func (r *opened) completeCases(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if r.Shard != "" { // they are no part of the selection's id, because the rest of a stopped run does not gain them again
+	if r.Shard != "" { // the gained cases are not in the selection's id, because --rest-of does not gain them again
 		gained = catalog.Shard(gained, r.shard().Index, r.shard().Count)
 	}
 	sheets, err := r.filter.Live(ctx, r.suite, r.shard())

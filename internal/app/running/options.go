@@ -19,7 +19,7 @@ const (
 	commandControl = "control"
 )
 
-// Options say how cases are run. A [Request] says which.
+// Options say how cases are run. A [Request] says which cases.
 type Options struct {
 	// Command is run, control or replay, and Args is the command line. The run directory records both.
 	Command string

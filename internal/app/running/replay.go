@@ -15,22 +15,24 @@ import (
 // Replay is a request to run cases again.
 type Replay struct {
 	replay.Loaded
-	// OracleGiven and SeedGiven are set if the user or the record has named them. OracleAdopted is set if the record has.
+	// OracleGiven and SeedGiven are set if a reference or a seed was named, by the user or by the record of the earlier run. OracleAdopted is set if
+	// the reference comes from that record.
 	OracleGiven, SeedGiven, OracleAdopted bool
 }
 
 // replayHooks are what a replay adds to a run.
 type replayHooks struct {
-	// earlier is the result that is repeated. It may be nil.
+	// earlier is the result that the case had in the run that is replayed. It may be nil.
 	earlier *evidence.CaseEntry
 	// adoptedOracle is set if the reference comes from the record of an earlier run, and not from the user.
 	adoptedOracle bool
-	// before runs once the sides are open, and may be nil. after runs once the cases have. Both return notes.
+	// before, which may be nil, runs once the sides are open. after runs once the cases have finished. Both return notes for the report.
 	before func(context.Context, *gate.Suite) string
 	after  func([]*verdict.Result) []string
 }
 
-// Run replays the cases, and adds what it sees to seen. It confirms a finding first, and groups the inputs of a folder by cause.
+// Run replays the cases, and stores their results in seen. If the case is a fuzzer's finding or a stored bug, Run first checks whether that still
+// reproduces. If a folder of inputs is replayed, the report groups them by cause.
 func (r Replay) Run(ctx context.Context, o Options, seen *replay.Seen) error {
 	if o.Rules.New { // two builds need the retries to tell a change from what varies
 		o.Rules.Retries = gate.DefaultRetries
@@ -67,7 +69,8 @@ func (r Replay) Run(ctx context.Context, o Options, seen *replay.Seen) error {
 	return seen.DespitePass(file, o.Servers.Control)
 }
 
-// readBug reads the bug whose case is replayed, and adapts the run to it. The run gets a reference only if the user has named one.
+// readBug reads the stored bug whose case is replayed, and changes o to match it, for example to use the bug's seed. The run gets a live reference
+// only if one was named.
 func (r Replay) readBug(o *Options, file string) (*bugs.Bug, error) {
 	bug, err := bugs.ReadFile(file)
 	if err != nil {

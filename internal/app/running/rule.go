@@ -17,9 +17,9 @@ type ruling struct {
 	summary *evidence.Summary
 	// dir is the finished run directory.
 	dir string
-	// notes say what has become of the baselines.
+	// notes say what was written to the baselines, or removed from them.
 	notes []string
-	// problems has the errors that the exit code accounts for, and unwritten the first one in writing the run directory.
+	// problems joins the errors that the exit code already accounts for. unwritten is the first error in writing the run directory.
 	problems, unwritten error
 }
 
@@ -51,7 +51,8 @@ func (r *opened) ending(e *executed, sum *evidence.Summary, problems error) outc
 	}
 }
 
-// summarize adds what does not follow from the single results, and returns what is wrong with the run as a whole.
+// summarize adds to sum what does not follow from the results of single cases, such as the shard and the progress since the last run. It returns what
+// is wrong with the run as a whole, such as a stale baseline entry.
 func (r *opened) summarize(e *executed, sum *evidence.Summary) error {
 	sum.Shard, sum.Selection, sum.Builds = r.Shard, r.id, r.builds
 	sum.Pairs, sum.Episodes, sum.BusEpisodes = e.fuzzers.Pairs, e.fuzzers.SwarmEpisodes, e.fuzzers.BusEpisodes
@@ -74,7 +75,8 @@ func (r *opened) saveBaselines(e *executed, sum *evidence.Summary) (notes []stri
 	return notes, err
 }
 
-// noteUnfinished adds what the stray failures and the fuzzers have left out, and the open entries. What has no outcome does not pass.
+// noteUnfinished adds to sum what was left out or is still undecided. If any entry of the register is open, it marks the run as interrupted, because
+// what has no outcome must not pass.
 func noteUnfinished(e *executed, sum *evidence.Summary) {
 	sum.LeftOut = slices.Concat(sum.LeftOut, e.stray.skipped, e.fuzzers.LeftOut)
 	sum.Open = e.entries.StillOpen(register.KindTrial, register.KindCounter, register.KindFailure) // cases and episodes have their own fields
@@ -83,5 +85,5 @@ func noteUnfinished(e *executed, sum *evidence.Summary) {
 	}
 }
 
-// isFullRun reports whether every case was selected and has finished, so that whatever was not used is not needed.
+// isFullRun reports whether every case was selected and has finished. Only then does an unused baseline entry or mask prove to be unneeded.
 func (r *opened) isFullRun(e *executed) bool { return r.allCases && e.cases.NotRun == nil }

@@ -1,5 +1,5 @@
-// Package running is the main path of slotdiff: one run of cases, for the commands run, control and replay. [Run] leads through five
-// phases, each in the file of its name. The package reads no flag and decides no verdict.
+// Package running is the main path of slotdiff: one run of cases, for the commands run, control and replay. [Run] goes through five phases: select,
+// open, execute, rule and publish. Each is in the file of its name. The package reads no flag and decides no verdict.
 package running
 
 import (
@@ -31,8 +31,8 @@ func Run(ctx context.Context, o Options, request Request) (err error) {
 	return publish(r, results, ruled)
 }
 
-// RecordFailure writes a result for a shard that has failed before it could write one, so that merge does not use an earlier result instead.
-// It returns err, with an exit code if it has written a result.
+// RecordFailure writes a run directory for a shard that failed with err before it could write its own, for example because a server did not start.
+// Otherwise merge would take an older result of that shard for the current one. It returns err, with an exit code added if the run is such a shard.
 func RecordFailure(o Options, err error) error {
 	if err == nil || exit.HasCode(err) || o.Shard == "" {
 		return err

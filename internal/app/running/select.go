@@ -21,11 +21,12 @@ type Request struct {
 	Args               []string
 	Profiles, Commands []string
 	Mixes              scenario.Mixes
-	// RestOf is the directory of a stopped run. If it is not empty, only what that run has left is selected.
+	// RestOf is the directory of a stopped run (--rest-of). If it is not empty, only the cases and episodes that the stopped run left unfinished are
+	// selected.
 	RestOf string
 	// Failed is nil without --failed.
 	Failed *Failed
-	// Episodes are those of the fuzzers, and Tests takes the regression tests among Args.
+	// Episodes says how many episodes each fuzzer runs beside the cases. Tests receives those of Args that name regression tests.
 	Episodes fuzzphase.Plans
 	Tests    regression.Tests
 
@@ -33,10 +34,10 @@ type Request struct {
 	Given *Given
 }
 
-// Given has the cases of a [Request] that names none.
+// Given has cases that the caller has already loaded, as replay does, so that no patterns are matched.
 type Given struct {
 	Cases []*scenario.Case
-	// Live selects live sheets besides.
+	// Live selects further sheets, which are generated from the live servers' own tables once the servers are open.
 	Live selection.Filter
 	// replay is nil unless the cases are replayed.
 	replay *replayHooks
@@ -44,7 +45,7 @@ type Given struct {
 
 // Selection is the result of the first phase. [open] adds the cases that depend on the servers.
 type Selection struct {
-	// Cases are those of the shard.
+	// Cases are the selected cases. With --shard, they are only this shard's share.
 	Cases []*scenario.Case
 	Tests regression.Tests
 	// Invalid has the errors of the selected files that were left out. It may be nil.
@@ -54,7 +55,8 @@ type Selection struct {
 	filter   selection.Filter
 	failed   *Failed
 	replay   *replayHooks
-	// id identifies the cases of all shards. It is empty without --shard.
+	// id identifies the whole selection before it was split into shards, so that merge can check that the shards belong together. It is empty without
+	// --shard.
 	id string
 
 	unnamed      bool // the cases were selected without a name or pattern
@@ -115,7 +117,7 @@ func selectForRun(ctx context.Context, o Options, r Request) (s Selection, err e
 	return s, err
 }
 
-// ofShard returns the cases of the run's shard, and notes of which cases that is a share.
+// ofShard returns this shard's share of all, or all itself without --shard. It also sets s.id from the complete list.
 func (s *Selection) ofShard(o Options, all []*scenario.Case) []*scenario.Case {
 	if o.Shard == "" {
 		return all
@@ -124,7 +126,7 @@ func (s *Selection) ofShard(o Options, all []*scenario.Case) []*scenario.Case {
 	return catalog.Shard(all, o.shard().Index, o.shard().Count)
 }
 
-// keepRestOf narrows the selection to the cases and episodes that the stopped run in a directory has left.
+// keepRestOf narrows the selection to the cases and episodes that the stopped run in dir left unfinished.
 func (s *Selection) keepRestOf(dir string) error {
 	if s.everyProfile { // that run has shown whether the profiles valkey and tls apply
 		gained, err := selection.OfProfiles(true, true)
@@ -159,7 +161,8 @@ func (s *Selection) keepRestOf(dir string) error {
 	return nil
 }
 
-// casesLeftBy returns the names of the cases that have no result in a run, and of those that have an open entry.
+// casesLeftBy returns the names of the cases that a stopped run left unfinished: those without a result, and those with a trial or a counter that is
+// still undecided.
 func casesLeftBy(sum *evidence.Summary) []string {
 	left := slices.Clone(sum.NotRun)
 	for _, e := range sum.Open {
@@ -171,10 +174,10 @@ func casesLeftBy(sum *evidence.Summary) []string {
 	return left
 }
 
-// withInvalid adds the files that were left out to the error of a run, which may be nil.
+// withInvalid returns err, which may be nil, together with the errors of the case files that were left out as invalid.
 func (s *Selection) withInvalid(o Options, err error) error {
 	if s.Invalid == nil {
 		return err
 	}
-	return selection.WithInvalid(RecordFailure(o, err), s.Invalid) // afterward, a failure would look like a result
+	return selection.WithInvalid(RecordFailure(o, err), s.Invalid) // first record the failure: once err has an exit code, it looks like a result
 }

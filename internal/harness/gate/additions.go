@@ -7,11 +7,11 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// namer is [runner.Config].Causes.
+// namer returns the causes of the differences in a step. It is the type of [runner.Config].Causes.
 type namer = func(*scenario.Case, *verdict.Result, *verdict.Step) []verdict.Cause
 
-// causesWith returns the baseline's causes with the additions marked. One that is allowed is excused like an accepted difference, so its
-// case goes on, and is repeated without it if the final states differ.
+// causesWith returns a namer that marks the causes which only show an addition, such as a new command. With --allow-additions, such a cause is excused
+// like an accepted difference: its case goes on, and is repeated without the addition if the final states differ.
 func (s *Suite) causesWith(added addition.Names) namer {
 	return func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
 		causes := s.Baseline.Causes(c, res, step)

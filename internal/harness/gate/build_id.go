@@ -14,7 +14,7 @@ import (
 
 // This file identifies the build of a server, so that results of two builds are never taken for those of one.
 
-// WithDigest adds the digest of its program to the identity of a cmd: server.
+// WithDigest returns id with the digest of the server's program filled in, if the server is started by cmd: and has no digest yet.
 func WithDigest(id oracle.Identity) oracle.Identity {
 	if id.How == oracle.Command && id.Digest == "" {
 		id.Digest = DigestOfCommand(id.Argv)
@@ -22,8 +22,8 @@ func WithDigest(id oracle.Identity) oracle.Identity {
 	return id
 }
 
-// DigestOfCommand identifies the build of a cmd: target, so that merge does not mix two. It covers the program and, for an interpreter,
-// the script that is its first argument. It is empty if neither can be read.
+// DigestOfCommand identifies the build of a cmd: target, so that merge does not mix the results of two builds. The digest covers the program, and its
+// first argument if that is a file, as in "python3 server.py". It is empty if neither can be read.
 func DigestOfCommand(argv []string) string {
 	h, read := sha256.New(), false
 	for i, name := range argv[:min(2, len(argv))] {
@@ -44,8 +44,8 @@ func DigestOfCommand(argv []string) string {
 	return fmt.Sprintf("sha256:%x", h.Sum(nil))
 }
 
-// BuildOf identifies a server's program and its arguments. It is empty unless both the server and a file say which build it is: the file may
-// be a script that starts any, and a server may report any id.
+// BuildOf returns a string that identifies a server's build and its arguments. It is empty unless there is both a build id from the server and a
+// digest of its file. Neither is enough alone: the file may be a script that starts any build, and a server may report any id.
 func BuildOf(id oracle.Identity) string {
 	id = WithDigest(id)
 	if id.BuildID == "" || id.Digest == "" {

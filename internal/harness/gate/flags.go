@@ -24,8 +24,8 @@ func (o Options) FeatureWords() (words []string) {
 	return words
 }
 
-// BaselineWords returns the baselines as flags of a replay command. It leaves out a file that --update-baseline has yet to create, and may
-// never write.
+// BaselineWords returns the baselines as flags of a replay command. It leaves out a file that does not exist yet: --update-baseline may never write
+// that file, and the command would then fail.
 func (o Options) BaselineWords() (words []string) {
 	for _, name := range o.Baselines {
 		if !o.Update || CheckBaseline(name) == nil {
@@ -35,7 +35,7 @@ func (o Options) BaselineWords() (words []string) {
 	return words
 }
 
-// CheckBaseline returns an error unless a name is that of a built-in list or of a valid file.
+// CheckBaseline returns an error unless name is a built-in baseline or a valid baseline file.
 func CheckBaseline(name string) error {
 	_, err := baseline.Load([]string{name}, false)
 	return err

@@ -9,7 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Decisive returns the result by which a case passes or fails: r, or with FailFlaky the first result of a flaky case.
+// Decisive returns the result that decides whether a case passes. That is r itself, except for a flaky case under --fail-flaky, where it is the run
+// that went wrong.
 func (g *Gate) Decisive(r *verdict.Result) *verdict.Result {
 	if g.opts.FailFlaky && r.Flaky() != "" {
 		return r.Again.First
@@ -17,7 +18,8 @@ func (g *Gate) Decisive(r *verdict.Result) *verdict.Result {
 	return r
 }
 
-// unstableNote counts the cases in which the target was unstable. It is empty if there are none.
+// unstableNote returns a line that counts the cases in which the target went wrong, but the reruns did not confirm that. It is empty if there are
+// none.
 func (g *Gate) unstableNote(out Outcome) string {
 	changed := 0
 	for _, r := range out.Results {

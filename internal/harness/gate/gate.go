@@ -1,5 +1,5 @@
-// Package gate opens the two sides and runs cases on them, under the rules that decide whether a server passes: baselines, modes and
-// retries. The commands of slotdiff and harness/conformance all go through it, so they cannot disagree. It prints nothing.
+// Package gate opens the two sides and runs cases on them, under the rules that decide whether a server passes: baselines, modes and retries. The
+// commands of slotdiff and harness/conformance all go through this package, so they cannot disagree. It prints nothing.
 package gate
 
 import (
@@ -28,19 +28,19 @@ type Options struct {
 	Baselines []string
 	// Update accepts new differences, so that they can be written to the last of Baselines.
 	Update bool
-	// Complete says that the run, or its shards together, have every case. An update then migrates an old baseline to the latest format.
+	// Complete says that the run has every case, or that its shards together do. Update then also converts an old baseline to the latest format.
 	Complete bool
-	// Prune removes from Baselines what the run shows to be fixed.
+	// Prune removes the entries from Baselines that the run shows to be no longer needed.
 	Prune bool
 	// Mode is runner.Strict, runner.Hardened or Both. Empty means strict.
 	Mode string
 	// Retries is how often a case that did not pass is retried at most. Zero disables retries.
 	Retries int
-	// FailFlaky makes a flaky case count as its first result.
+	// FailFlaky makes a case that passed only when it was retried count by the run that went wrong.
 	FailFlaky bool
-	// New fails only for what the reference does not have too. It needs a live oracle.
+	// New compares two builds: a bug that the reference has too does not fail the run. It needs a live reference.
 	New bool
-	// AllowAdditions excuses what only shows a name in [Run].Added.
+	// AllowAdditions excuses a difference that only shows a new command, directive or field of the target; see [Run].Added.
 	AllowAdditions bool
 	// TopologyHook is the shell command that builds topologies for a target without Redis's CLUSTER commands. It may be empty.
 	TopologyHook string
@@ -48,13 +48,14 @@ type Options struct {
 	Without feature.Set
 	// Slowdown is how many times longer than usual to wait for the servers. Zero leaves it to the probe.
 	Slowdown int
-	// Fuzzing opens the sides for a campaign: the baselines apply as they do to findings, and what only cases need is not probed.
+	// Fuzzing opens the sides for a campaign. The baselines then apply to findings instead of cases, and the probe skips what only cases need.
 	Fuzzing bool
-	// NoProbe makes Open take the target to have every feature.
+	// NoProbe makes Open skip the probe, and assume that the target has every feature.
 	NoProbe bool
 	// ProbeTLS makes Open find out whether the sides have TLS, for cases that need it.
 	ProbeTLS bool
-	// ProbeFor, if not nil, has all the cases that will run. The probe then waits for two nodes to meet only if one of them needs that.
+	// ProbeFor, if not nil, has all the cases that will run. The probe then tests whether two nodes can meet, which takes time, only if one of these
+	// cases depends on the answer.
 	ProbeFor []*scenario.Case
 	// FailStale fails a run if an entry of Baselines is unused or has expired.
 	FailStale bool
@@ -72,7 +73,7 @@ type Gate struct {
 	bound    sync.Once // binds Baseline to the first target
 }
 
-// New reads the baselines. It starts nothing, so an error in them is reported at once.
+// New reads the baselines and returns a gate. It starts no server, so an error in a baseline is reported at once.
 func New(o Options) (*Gate, error) {
 	b, err := baseline.Load(o.Baselines, o.Update)
 	if err != nil {

@@ -13,10 +13,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// A case ends at its first difference, unless a baseline accepts that or is being updated. Between two releases that would hide the changes
-// in its later steps, so a case whose failure stands runs again as in an update. The first result still decides that the case fails.
+// A case ends at its first difference, unless a baseline accepts that difference or is being updated. Between two releases of one server, that would
+// hide the changes in the later steps. So a case that has failed runs a second time with all differences accepted. The first result still decides that
+// the case fails.
 
-// runAll is [runner.RunAll], with the later differences of the cases that failed between two releases.
+// runAll runs the cases with [runner.RunAll]. If the reference is a trusted release of the target's own product, it then reruns the failed cases to
+// collect their later differences.
 func (s *Suite) runAll(ctx context.Context, cases []*scenario.Case, cfg runner.Config, parallel int, ev runner.Events) []*verdict.Result {
 	if cfg.FailFast || cfg.Probed == nil || s.ReferenceKind() != refkind.Trusted || cfg.Oracle.Identity().Product != cfg.Target.Identity().Product {
 		return runner.RunAll(ctx, cases, cfg, parallel, ev)
@@ -54,7 +56,8 @@ func stoppedAtDifference(res *verdict.Result) bool {
 		!slices.ContainsFunc(res.Causes, func(v verdict.Cause) bool { return v.Line == 0 || causekey.Fatal(v.Kind) })
 }
 
-// acceptAll names the causes of a step as an update does, so that the case goes on and the judge confirms each.
+// acceptAll returns a namer that accepts every difference as new, as --update-baseline does. The case then goes on past each difference, and the judge
+// confirms each one.
 func acceptAll(name namer) namer {
 	return func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
 		causes := name(c, res, step)

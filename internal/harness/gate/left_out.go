@@ -13,7 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// TestsTLS reports whether a run of all cases gains those about TLS. The reference decides, and the summary says if it lacks TLS.
+// TestsTLS reports whether a run of all cases also runs the cases about TLS. It does between two builds, if the reference has TLS. If the reference
+// lacks TLS, the summary says so.
 func (s *Suite) TestsTLS(ctx context.Context) bool {
 	if s.ReferenceKind() != refkind.OtherBuild || s.Baseline.Predates().Has(checks.Inputs) {
 		return false
@@ -34,8 +35,9 @@ func (s *Suite) TestsTLS(ctx context.Context) bool {
 	return s.noTLS == ""
 }
 
-// SkipStrayFailure skips a failure outside any case if the user has left out its input, and returns the reason or "". inProbe is set if a probe
-// has caused it. A young server may be known to crash on features that its gate does without, and the probe tries them all.
+// SkipStrayFailure turns a failure outside any case into a skip if the user has left out its input. It returns the reason, or "" if the failure
+// counts. inProbe is set if the failure came in a probe. An unfinished server may be known to crash on a feature that its baseline or --without leaves
+// out, and the probe tries every feature regardless.
 func (s *Suite) SkipStrayFailure(res *verdict.Result, inProbe bool) (why string) {
 	if res.Verdict == verdict.Known {
 		return ""
@@ -63,7 +65,7 @@ func (s *Suite) leftOut(results []*verdict.Result) (out []string) {
 	return out
 }
 
-// predated returns the checks that this run would make with a newer baseline.
+// predated returns the checks that this run leaves off because its baseline was written by an older release of slotdiff.
 func (s *Suite) predated() checks.Set {
 	off := s.Baseline.Predates() &^ checks.Debug
 	if s.Oracle == nil {

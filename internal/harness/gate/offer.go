@@ -10,8 +10,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// Accepting repeats the cases in which two builds differ, as an update of the baseline would run them: a case that is accepted can show
-// more than one that fails. The results decide nothing. They are nil if the run, which has taken that long, leaves no time for them all.
+// Accepting repeats the cases in which two builds differ, with their differences accepted, as --update-baseline would. A case then goes on past its
+// first difference, so the baseline that a CI job is offered is complete. The results do not change the exit code. took is how long the run has taken;
+// Accepting returns nil if --max-time leaves too little time for all those cases.
 func (s *Suite) Accepting(ctx context.Context, cases []*scenario.Case, r Run, out Outcome, took time.Duration) []*verdict.Result {
 	differs := map[string]bool{}
 	for _, res := range out.Results {

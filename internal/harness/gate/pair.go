@@ -20,7 +20,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// probePair probes two builds alike, and lets the reference's answers choose the recording. Its name and version play no part.
+// probePair probes both builds in the same way, and picks the recording that is closest to the reference's answers. The reference's name and version
+// play no part, so that a changed version string cannot change a result.
 func (s *Suite) probePair(ctx context.Context) (err error) {
 	if s.Probed, err = s.probeBuilds(ctx, s.Oracle, s.Target); err != nil || s.opts.Fuzzing {
 		return err
@@ -33,7 +34,7 @@ func (s *Suite) probePair(ctx context.Context) (err error) {
 	return err
 }
 
-// probeCounts reads the counters of both builds before any case, or notes why they are not compared.
+// probeCounts reads the counters of an idle node of each build, before any case. If counters cannot be compared in this run, it notes why.
 func (s *Suite) probeCounts(ctx context.Context) {
 	if s.Baseline.Predates().Has(checks.Counts) {
 		s.Probed.NoCounts = outcome.OldBaseline
@@ -47,7 +48,7 @@ func (s *Suite) probeCounts(ctx context.Context) {
 	s.Probed.Counts = &idle
 }
 
-// probeBuilds is [Gate.probe] for two builds, and also sets [runner.Probed].Reference.
+// probeBuilds probes both builds. It returns what the target lacks, with the reference's findings in [runner.Probed].Reference.
 func (g *Gate) probeBuilds(ctx context.Context, reference, target oracle.Driver) (ours *runner.Probed, err error) {
 	const attempts = 3
 	var theirs *feature.Server
@@ -72,20 +73,21 @@ func (g *Gate) probeBuilds(ctx context.Context, reference, target oracle.Driver)
 			return nil, fmt.Errorf("probing the reference: %w", theirErr)
 		}
 	}
-	refused := theirs.Lacks & feature.Commands &^ g.opts.Without // the cases compare how it refuses them
+	refused := theirs.Lacks & feature.Commands &^ g.opts.Without // the cases compare how each build refuses these commands
 	ours.Lacks, theirs.Lacks = ours.Lacks&^refused, theirs.Lacks&^refused
 	theirs.Without(g.opts.Without, feature.Unwanted)
-	// The harness does without a query that would end every case on the reference. A case that sends it still shows the crash.
+	// If one of the harness's own queries crashes the reference, the harness sends it to neither build, or it would end every case. A case that sends
+	// that query itself still shows the crash.
 	ours.Fatal, ours.Missing, theirs.Missing = theirs.Fatal, ours.Missing|theirs.Fatal, theirs.Missing|theirs.Fatal
 	ours.Reference, ours.Slowdown = &runner.Probed{Server: *theirs}, max(ours.Slowdown, theirs.Slowdown)
 	return ours, nil
 }
 
-// telltale is a quick case that no two recorded servers answer alike.
+// telltale names a quick case that every recorded server answers differently, so its answers show which one a live server resembles.
 const telltale = "admin/bumpepoch_is_saved_and_told_at_once"
 
-// closestRecording returns the answers of the recorded server that the reference resembles most, or nil for those in the cases. They only
-// let a wait end as soon as it did on that server.
+// closestRecording returns the answers of the recorded server that the reference resembles most. nil stands for the answers in the case files. The
+// recorded answers decide no verdict: they only tell a wait which answer ends it.
 func (s *Suite) closestRecording(ctx context.Context) (*witness.Set, error) {
 	sets, err := witness.All()
 	if err != nil || s.Probed.Reference.Lacks.Has(feature.Bus) {

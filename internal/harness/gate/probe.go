@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
-// probe finds out what the target lacks, for [runner.Config.Probed]. reference is nil if a recording stands in for it.
+// probe finds out which features the target lacks, for [runner.Config.Probed]. reference is nil if it is not to be probed, as with a recording.
 func (g *Gate) probe(ctx context.Context, reference, target oracle.Driver) (*runner.Probed, error) {
 	server, err := feature.Of(ctx, target)
 	if err != nil {
@@ -48,7 +48,8 @@ type ProbeError struct{ error }
 
 func (e ProbeError) Unwrap() error { return e.error }
 
-// probeTLS notes whether the target has TLS. An oracle without it is an error, unless it is one of two builds.
+// probeTLS notes whether each side has TLS. A trusted reference without TLS is an error, because the cases could not be compared. One of two builds
+// may lack TLS.
 func (s *Suite) probeTLS(ctx context.Context) error {
 	if s.Oracle != nil {
 		if why := feature.ProbeTLS(ctx, s.Oracle); why != "" && s.Probed != nil && s.Probed.Reference != nil {
@@ -71,7 +72,8 @@ func (s *Suite) probeTLS(ctx context.Context) error {
 	return nil
 }
 
-// needsPair is [feature.Sides].NeedsPair. The answer matters if it decides whether a case runs, or how it is set up.
+// needsPair reports whether the probe must test that two nodes can meet. It must if the answer decides whether a selected case runs, or how that case
+// is set up. See [feature.Sides].NeedsPair.
 func (g *Gate) needsPair(has feature.Server, d oracle.Driver) bool {
 	has.Lacks |= g.opts.Without
 	lacks, hook := has, g.opts.TopologyHook != ""

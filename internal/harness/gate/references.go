@@ -22,7 +22,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// reference returns the server whose answers count. Under recorded:any that is the target's own release, as far as one is needed.
+// reference returns the identity of the server whose answers count. With --oracle recorded:any there is no single such server, so it returns the
+// target's identity.
 func (s *Suite) reference() oracle.Identity {
 	switch {
 	case s.Any != nil:
@@ -41,7 +42,8 @@ func (s *Suite) SpeaksValkey() bool {
 	return feature.DialectOf(s.reference()) == bus.Valkey || s.Probed != nil && s.Probed.Dialect == bus.Valkey
 }
 
-// beyondReference returns why the reference or the baseline cannot judge a case, or "".
+// beyondReference returns why a case must be skipped because the reference or the baseline cannot judge it, and the outcome of its steps. For example,
+// the case needs Valkey as the reference. why is "" if the case can run.
 func (s *Suite) beyondReference(c *scenario.Case) (why string, reason outcome.Outcome) {
 	if c.Header.Since > s.Baseline.Format() {
 		return "newer than the baseline", outcome.NewCase
@@ -62,7 +64,7 @@ func (s *Suite) beyondReference(c *scenario.Case) (why string, reason outcome.Ou
 	return "", ""
 }
 
-// knownFault returns the bug for which releases like the reference are known to fail in a case, or nil.
+// knownFault returns the known bug that makes the reference's release fail in a case, such as a crash, or nil.
 func (s *Suite) knownFault(c *scenario.Case) *bugs.Bug {
 	for _, b := range bugs.Met(c) {
 		fails := b.Effect != bugs.Wrong && b.Differs == nil // otherwise the case records the bug's answers
@@ -73,7 +75,7 @@ func (s *Suite) knownFault(c *scenario.Case) *bugs.Bug {
 	return nil
 }
 
-// knownFaultOf is knownFault for a case as it has run.
+// knownFaultOf is [Suite.knownFault] for the case that has produced the result r.
 func (s *Suite) knownFaultOf(r *verdict.Result) *bugs.Bug {
 	if bugs.InCase(r.Case) == nil {
 		return nil
@@ -89,8 +91,8 @@ func (s *Suite) failsHere(b *bugs.Bug) string {
 	return "the reference fails here: " + b.ReleaseOf(s.reference()).Title() + " has bug " + b.Name
 }
 
-// nameKnownFault turns a case into a skip in which another build of the reference has just failed as its series is known to. Without --new
-// that has never made a run inconclusive.
+// nameKnownFault turns a result into a skip if the reference has failed in it, and its release series has a known bug in that case. The recorded build
+// skips such a case without running it, so another build of the series should not make the run inconclusive. It does nothing with --new.
 func (s *Suite) nameKnownFault(r *verdict.Result) {
 	b, ruling := s.knownFaultOf(r), r.Ruling()
 	if b == nil || s.ReferenceKind() == refkind.OtherBuild || ruling != outcome.Inherited && ruling != outcome.Fixed ||
@@ -112,7 +114,8 @@ func (s *Suite) bugsSkippedFor(results []*verdict.Result) (names []string) {
 	return names
 }
 
-// recordedLacks returns the features whose commands a recorded reference does not have. Under recorded:any, one such server is enough.
+// recordedLacks returns the features whose commands a recorded reference does not have. With --oracle recorded:any, it returns the features that any
+// one of the recorded servers lacks.
 func recordedLacks(s *sides.Sides) (lacks feature.Set) {
 	sets := s.Any
 	if s.Set != nil {
@@ -137,7 +140,8 @@ func knownFaultsNote(reference oracle.Identity, names []string) string {
 		reference.Short(), len(names), strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", "))
 }
 
-// changedNotes counts the cases in which a substitute for the recorded release did not count, and gives the reason for the first few.
+// changedNotes returns notes on the cases in which the live reference, a substitute for the recorded release, answered otherwise than the recording,
+// so that the recorded answer was used. The first note counts those cases, and the others name the first few.
 func changedNotes(substitute oracle.Identity, results []*verdict.Result) (notes []string) {
 	const shown = 10
 	for _, r := range results {

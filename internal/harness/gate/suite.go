@@ -30,24 +30,25 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/external"
 )
 
-// Recorded names the answers in the cases as the oracle.
+// Recorded is the value of --oracle that compares the target with the answers in the case files, without a live reference.
 const Recorded = string(oracle.SpecRecorded)
 
 // Suite is a gate with its two sides.
 type Suite struct {
 	*Gate
 	*sides.Sides
-	// Probed is what the target lacks. It is nil if the target was not probed.
+	// Probed is what the probe has found out about the target, such as the features that it lacks. It is nil if the target was not probed.
 	Probed *runner.Probed
-	// referenceLacks is what the reference is recorded to lack. Under recorded:any, it is what the target lacks as a real server does.
+	// referenceLacks has the features that a recorded reference lacks. With --oracle recorded:any, it has those that both the target and some recorded
+	// server lack.
 	referenceLacks feature.Set
-	// noTLS says why a run of all cases of two builds lacks those about TLS.
+	// noTLS says why a run of all cases between two builds leaves out the cases about TLS. It is empty if they run.
 	noTLS string
-	// probes is shared by all who ask the servers about themselves.
+	// probes keeps what the probes have found, so that the cases and the fuzzers do not each probe the same server again.
 	probes feature.Sides
 }
 
-// Open starts the sides, and probes the target unless it is a second oracle. The caller must close the suite.
+// Open starts the sides and probes the target. A control is not probed, because its target is the reference itself. The caller must close the suite.
 func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 	ctx = slowdown.With(ctx, g.opts.Slowdown)
 	opened, err := sides.Open(g.withLeaks(ctx), o)
@@ -88,7 +89,7 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 	return s, nil
 }
 
-// withLeaks returns the context in which to open the sides, so that a sanitizer build reports its leaks unless the baseline predates that.
+// withLeaks returns the context in which to open the sides. It makes a sanitizer build report its leaks, unless the baseline is older than that check.
 func (g *Gate) withLeaks(ctx context.Context) context.Context {
 	if g.Baseline.Predates().Has(checks.Leaks) {
 		return ctx
@@ -96,8 +97,8 @@ func (g *Gate) withLeaks(ctx context.Context) context.Context {
 	return crash.WantLeaks(ctx)
 }
 
-// On returns a suite that compares a target of the caller's with the recording, on a fast clock and without probing it. The suites of one
-// gate may run concurrently if it has one mode and does not update a baseline.
+// On returns a suite that compares the caller's own target with the recorded answers, on a fast clock and without a probe. The suites of one gate may
+// run concurrently if the gate has one mode and does not update a baseline.
 func (g *Gate) On(target oracle.Driver) *Suite {
 	return g.bind(&sides.Sides{Target: target, Pace: sides.DefaultPace})
 }
@@ -138,10 +139,10 @@ func (s *Suite) bindForFuzzing() {
 	s.Baseline.BindForFuzzing(id)
 }
 
-// Context returns the context in which to ask the sides about themselves; see [feature.Of] and [feature.Start].
+// Context returns a context that carries the suite's probe results, for [feature.Of] and [feature.Start].
 func (s *Suite) Context(ctx context.Context) context.Context { return feature.With(ctx, &s.probes) }
 
-// ReferenceKind returns the kind of the sides' reference. Unless the rules compare two builds, a live one is trusted.
+// ReferenceKind says whether the reference is a recording, a trusted live server, or another build (--new).
 func (s *Suite) ReferenceKind() refkind.Kind { return refkind.Of(s.Oracle, s.opts.New) }
 
 // Slowdown is how many times longer than usual the suite waits for its servers.
@@ -165,27 +166,27 @@ type Run struct {
 	FailFast bool
 	// MaxTime stops the run after this time. Zero is no limit.
 	MaxTime time.Duration
-	// SkipSlow skips the cases that would wait very long for a live oracle. Two builds begin them first instead.
+	// SkipSlow skips the cases that would wait more than [maxWait] on a live reference. With --new they are not skipped, but started first.
 	SkipSlow bool
 	// Skip returns why a case is skipped, or "". It applies after the baselines, and may be nil.
 	Skip func(*scenario.Case) string
-	// Added has the names that only the target has, if the sides are two builds.
+	// Added has the commands, directives and fields that only the target has, if the sides are two builds of one server.
 	Added addition.Names
-	// Extend returns the cases with the steps that the live servers add. It may be nil.
+	// Extend returns the cases with further steps that come from the live servers' own tables, such as a row for a new command. It may be nil.
 	Extend func(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case
 
-	// Entries gets an entry for each case and mode. It may be nil.
+	// Entries gets an open entry for each case and mode, which the case's result closes. It may be nil.
 	Entries *register.Entries
 
 	// The callbacks below are called one at a time. Any may be nil.
 
 	// Started is called when a case begins, and again when it is retried.
 	Started func(name, mode string)
-	// Pending receives a result that does not count until its cause is confirmed, or until its counters are tried.
+	// Pending receives a result that is not final yet, because reruns must first confirm its cause or a counter that differs.
 	Pending func(*verdict.Result)
 	// Finished receives the result that counts, once for each case and mode.
 	Finished func(*verdict.Result)
-	// Counting receives the number of cases whose counters are being tried.
+	// Counting receives the number of cases that are being rerun because a counter differs.
 	Counting func(cases int)
 }
 
@@ -193,9 +194,9 @@ type Run struct {
 type Outcome struct {
 	// Results are those of the cases that finished, mode after mode and in the order of the cases.
 	Results []*verdict.Result
-	// NotRun names the other cases.
+	// NotRun names the cases that did not finish.
 	NotRun []string
-	// StoppedBy is the flag that left cases unfinished. It is empty if there are none, or if the run was interrupted.
+	// StoppedBy names the flag that stopped the run early, such as "--fail-fast". It is empty if the run is complete, or if a signal interrupted it.
 	StoppedBy string
 
 	notRunSteps int
@@ -276,7 +277,8 @@ func withoutCase(f func(*verdict.Result)) func(*scenario.Case, *verdict.Result) 
 	return func(_ *scenario.Case, r *verdict.Result) { f(r) }
 }
 
-// Lay returns the cases as they run: with the set-ups that the baseline was made with, and the oracle's answers as their expected blocks.
+// Lay returns the cases as they will run: each expects the answers that were recorded from this reference. Under an old baseline, the cases also keep
+// the set-ups that the baseline was made with.
 func (s *Suite) Lay(cases []*scenario.Case) []*scenario.Case {
 	if s.Baseline.Predates().Has(checks.NativeConf) {
 		cases = slices.Clone(cases)
@@ -287,7 +289,7 @@ func (s *Suite) Lay(cases []*scenario.Case) []*scenario.Case {
 	return s.Sides.Lay(cases)
 }
 
-// config leaves the mode to its caller.
+// config returns the runner's configuration for a run. The caller sets its Mode.
 func (s *Suite) config(r Run) runner.Config {
 	cfg := runner.Config{
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true, Substitute: s.Substitute,
@@ -322,7 +324,8 @@ func (s *Suite) config(r Run) runner.Config {
 	return cfg
 }
 
-// maxWait is how long a case may wait for the clock of a live server under SkipSlow. A minute would double the time of a full run.
+// maxWait is how long a case may wait in real time on a live reference before SkipSlow skips it. A limit of a minute would double the time of a full
+// run.
 const maxWait = 30 * time.Second
 
 // tooSlow returns why SkipSlow skips a case, or "".

@@ -15,8 +15,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Summarize adds to a run's summary what does not follow from its single results, and returns what is wrong with the run as a whole.
-// fullRun means that every case was selected and has finished, so that whatever was not used is not needed.
+// Summarize adds to sum what does not follow from the results of single cases, such as unused masks. It returns what is wrong with the run as a whole,
+// such as unfinished cases or a stale baseline entry. fullRun means that every case was selected and has finished; only then does an unused entry or
+// mask prove to be unneeded.
 func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) error {
 	var errs []error
 	sum.OtherServers = s.Baseline.OtherServers(s.Target.Identity())
@@ -55,7 +56,8 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 	return errors.Join(append(errs, s.checkBaseline(sum, fullRun))...)
 }
 
-// Save changes the baselines as the options ask, and says what it did. It follows [Suite.Summarize], and completes the summary.
+// Save prunes and updates the baselines as the options ask, and returns notes on what it did. Call it after [Suite.Summarize], because it completes
+// the summary.
 func (s *Suite) Save(sum *evidence.Summary, fullRun bool) (notes []string, err error) {
 	if s.opts.Prune {
 		notes, err = s.Baseline.Prune(fullRun)
@@ -89,7 +91,8 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 	return append(notes, changedNotes(s.Reference, out.Results)...)
 }
 
-// newCasesNote says how to take on the cases that the baseline predates. It is empty if there are none.
+// newCasesNote counts the cases that were left out because they are newer than the baseline, and says how to include them. It is empty if there are
+// none.
 func newCasesNote(results []*verdict.Result) string {
 	n := 0
 	for _, r := range results {
@@ -103,7 +106,7 @@ func newCasesNote(results []*verdict.Result) string {
 	return fmt.Sprintf("cases that are newer than the baseline, and were left out: %d; to include them, run all cases with --baseline FILE --update-baseline", n)
 }
 
-// noSnapshotsNote says what an old baseline has turned off. It is empty if nothing is.
+// noSnapshotsNote says which checks are off because the baseline is old or built in, and how to turn them on. It is empty if all checks are on.
 func (s *Suite) noSnapshotsNote() string {
 	switch {
 	case s.Oracle == nil || s.predated() == 0:
@@ -138,10 +141,11 @@ func (g *Gate) CheckMerged(sum *evidence.Summary, all []*scenario.Case) (notes [
 	return append(notes, written...), errors.Join(err, unwritten)
 }
 
-// ErrStale is in the error of [Suite.Summarize] and [Gate.CheckMerged] if a baseline fails [Options].FailStale.
+// ErrStale is wrapped in the error of [Suite.Summarize] and [Gate.CheckMerged] if [Options].FailStale is set and a baseline entry is unused or has
+// expired.
 var ErrStale = errors.New("--fail-stale: stale baseline entries")
 
-// checkBaseline records which entries the summary uses, and applies FailStale.
+// checkBaseline records which baseline entries the results in sum have used. With FailStale, it returns an error if any entry is stale.
 func (g *Gate) checkBaseline(sum *evidence.Summary, fullRun bool) error {
 	g.Baseline.Account(sum)
 	n := g.Baseline.StaleCount(fullRun)

@@ -8,9 +8,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Only the target has breakpoints on its changed lines, so a failure that they cause would look like a new one.
+// Only the target has breakpoints on its changed lines, so a failure that the breakpoints cause would look like a new bug of the target.
 
-// CausedByBreakpoints returns the trial of a failure that shows only with breakpoints. ok is false for any other observation, which is still to be tried.
+// CausedByBreakpoints reruns the input of a failure with and without breakpoints. If the failure shows only with them, it returns a trial that blames
+// nobody. Otherwise ok is false, and the caller must try the observation as usual.
 func CausedByBreakpoints(ctx context.Context, in Input, o Observation) (_ Trial, ok bool) {
 	want := o.Seen.Target.Failure
 	shows := func(ctx context.Context) bool {
@@ -25,7 +26,7 @@ func CausedByBreakpoints(ctx context.Context, in Input, o Observation) (_ Trial,
 	return AsSeen(o), true
 }
 
-// failsForBreakpoints reports whether the target has a failure in a run that shows only with breakpoints. Later runs then have none.
+// failsForBreakpoints reports whether the run r has a failure of the target that shows only with breakpoints. If so, later servers get no breakpoints.
 func (c *Case) failsForBreakpoints(ctx context.Context, r *verdict.Result) bool {
 	for _, f := range failures(r, verdict.Target) {
 		shows := func(ctx context.Context) bool { return find(c.Rerun(ctx), verdict.Target, f.Failure).step != nil }

@@ -15,18 +15,18 @@ import (
 
 // Case has the functions that rerun a case, so that the judge can rule on what it showed.
 type Case struct {
-	// Retries is the user's limit on the reruns that confirm a failure. Two builds get as many as their test needs. If it is zero, only the other
-	// side is run.
+	// Retries is the user's limit on the reruns that confirm a failure (--retries). Two builds get as many reruns as their statistical test needs. If
+	// Retries is zero, the case is not rerun, and only the side that is not accused runs again, alone.
 	Retries int
 	// Parallel is how many further runs may go on at once.
 	Parallel int
-	// Own is set for a user's own case, in which a reference that varies is an error in the case.
+	// Own is set for a case that the user has written. If the reference's answer varies there, the case itself is wrong: it needs a mask or a wait.
 	Own bool
 	// Rerun repeats the case as it first ran, on fresh servers.
 	Rerun func(context.Context) *verdict.Result
-	// Reference runs the case on the live reference alone, whose answers are then the oracle's. It is nil without a live reference.
+	// Reference runs the case on the live reference alone. The answers are in the Oracle field of each step. It is nil without a live reference.
 	Reference func(context.Context) *verdict.Result
-	// AsRecorded is set if the case was recorded from that reference, and is known to be stable on it.
+	// AsRecorded is set if the case was recorded from the live reference's own build, so that its answers are known to be stable there.
 	AsRecorded bool
 	// Target runs the case on the target alone, which only has to survive. It may be nil.
 	Target func(context.Context) *verdict.Result
@@ -36,9 +36,9 @@ type Case struct {
 	// FromTables reports whether the step on a line is a row that a live server has added to a sheet. No recording shows that such a row is stable,
 	// and no other step depends on it. It may be nil.
 	FromTables func(line int) bool
-	// Pair is nil unless the sides are two builds. Every step that did not pass then gets a ruling.
+	// Pair is nil unless the sides are two builds. With two builds, every step that did not pass gets a ruling, not only the first.
 	Pair *Pair
-	// Confirmed reports whether another case has confirmed the cause with a key. It may be nil.
+	// Confirmed reports whether another case has already confirmed the cause with this key, which saves a trial. It may be nil.
 	Confirmed func(key string) bool
 	// Register holds the failures of the whole run. It may be zero.
 	Register register.Register
@@ -49,19 +49,19 @@ type Case struct {
 	masks                       map[int]noise.Mask // the noise that is masked in all runs of the case, by line
 }
 
-// Pair is what a case of two builds needs in addition.
+// Pair has the further functions that the judge needs for a case of two builds.
 type Pair struct {
-	// Without returns the case without the input of some steps, or nil if that would not get any further.
+	// Without returns a variant of the case that does not send the given steps. It returns nil if that variant would get no further than the case did.
 	Without func(steps []*verdict.Step) *Case
 	// Cells splits an answer to the step on a line into its cells. It is nil unless the case is a sheet (a table of independent calls), and
 	// returns nil unless the step is a row.
 	Cells func(line int, answer []string) [][]string
-	// Learn returns the mask for the reference's answers to the step on a line.
+	// Learn returns a mask that hides what varies among answers, which the reference has given to the step on a line.
 	Learn func(line int, answers [][]string) noise.Mask
-	// Causes names the differences of a step that follows those of a result. It may be nil.
+	// Causes returns the causes of the differences in step. before has the steps that precede it. Causes may be nil.
 	Causes func(before *verdict.Result, step *verdict.Step) []verdict.Cause
-	// Omit runs the case once without the steps on some lines, or without the input before the first of them if before is set. It returns nil if
-	// there is nothing to leave out.
+	// Omit runs the case once without the steps on the given lines. If before is set, it leaves out the input that precedes the first of those lines
+	// instead. It returns nil if there is nothing to leave out.
 	Omit func(ctx context.Context, lines []int, before bool) *verdict.Result
 }
 
@@ -79,7 +79,8 @@ type observation struct {
 	tally Tally
 }
 
-// place returns a key that is equal for all observations that one ruling covers.
+// place returns a key that is equal for all observations that one ruling covers: the side and the signature of a failure, or else the verdict and the
+// line.
 func (o observation) place() string {
 	for _, side := range []verdict.Source{verdict.Target, verdict.Oracle} {
 		if f := o.failure(side); f.step != nil {
@@ -134,7 +135,7 @@ func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Resul
 	return res
 }
 
-// decide rules on the case as it is. Unlike [Case.Decide], it never reruns the case with steps removed.
+// decide rules on the case with all its steps. Unlike [Case.Decide], it never reruns the case with steps removed.
 func (c *Case) decide(ctx context.Context, first *verdict.Result) *verdict.Result {
 	c.reruns.results = []*verdict.Result{first}
 	res := c.confirmNew(ctx, c.ruleOnRuns(ctx))
@@ -142,7 +143,8 @@ func (c *Case) decide(ctx context.Context, first *verdict.Result) *verdict.Resul
 	return res
 }
 
-// ruleOnRuns rules on the observations of each run, including the runs that trials add, until it finds one that is not excused.
+// ruleOnRuns rules on the observations of each run, including the reruns that the trials add. It returns the first run with an observation that is not
+// excused, or else the result of [Case.excuse].
 func (c *Case) ruleOnRuns(ctx context.Context) *verdict.Result {
 	rulings := map[string]observation{}
 	var excused []observation
@@ -185,7 +187,8 @@ func (c *Case) ruleOnRuns(ctx context.Context) *verdict.Result {
 	}
 }
 
-// uphold returns the result of an observation that is not excused. A crash of the target counts even if the reference failed too.
+// uphold returns the run of an observation that is not excused, with the trial's counts added. A crash of the target fails the case even if the
+// reference failed in another way at the same step.
 func uphold(o observation) *verdict.Result {
 	if o.failure(verdict.Target).step != nil && o.step.Verdict == verdict.OracleFault {
 		o.step.Verdict, o.step.Outcome, o.run.Verdict = verdict.Fail, "", verdict.Fail
@@ -198,7 +201,8 @@ func uphold(o observation) *verdict.Result {
 	return o.run
 }
 
-// rule returns the outcome that excuses an observation or leaves it open. It returns "" if the observation counts as it is.
+// rule tries one observation, and returns the outcome that excuses it or leaves it open, such as inherited or unconfirmed. It returns "" if the step
+// keeps its verdict.
 func (c *Case) rule(ctx context.Context, o observation) (outcome.Outcome, Tally) {
 	st, target, reference := o.step, o.failure(verdict.Target), o.failure(verdict.Oracle)
 	switch {
@@ -225,7 +229,7 @@ func (c *Case) rule(ctx context.Context, o observation) (outcome.Outcome, Tally)
 	}
 }
 
-// confirmedElsewhere reports whether an observation has unaccepted causes, and other cases have confirmed them all.
+// confirmedElsewhere reports whether an observation needs no trial, because other cases have confirmed each of its causes that no baseline accepts.
 func (c *Case) confirmedElsewhere(o observation) (confirmed bool) {
 	if o.failure(verdict.Oracle).step != nil {
 		return false
@@ -251,7 +255,8 @@ func bothAnswered(st *verdict.Step) bool {
 	return !st.Faulty() && st.Oracle != nil && st.Target != nil
 }
 
-// hasOpenCause reports whether a cause is not accepted, and belongs to the observed step. A failed set-up owns every cause.
+// hasOpenCause reports whether the cause v belongs to the observed step, and no baseline accepts it. If that step is a failed set-up, every cause of
+// the run belongs to it.
 func (o observation) hasOpenCause(v *verdict.Cause) bool {
 	return v.Known == "" && (v.Line == o.step.Line || o.step.Verdict == verdict.Skip)
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// withoutAdded reruns and rules on a case without the inputs that only the target supports, if those are allowed and another step differs. The
-// builds' states diverge at such an input, so only this rerun shows whether existing behavior has changed. Otherwise it returns nil.
+// withoutAdded handles a case in which --allow-additions has accepted a step, such as a new command, and another step differs. The new command may
+// have changed the target's state, so the other difference proves nothing yet. withoutAdded reruns the case without the accepted steps, and rules on
+// that run. It returns nil for any other case.
 func (c *Case) withoutAdded(ctx context.Context, first *verdict.Result) *verdict.Result {
 	var steps []*verdict.Step
 	var causes []verdict.Cause

@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// needsControl reports whether the reference must be rerun to judge a different answer. That is unnecessary if it has just answered as
-// recorded, and for a final snapshot, which has had its own trial.
+// needsControl reports whether the reference must run alone before a different answer is judged, to see whether its own answer varies. That is
+// unnecessary if the reference has just answered as recorded. Nor is it needed for a final snapshot, which has had its own trial.
 func (c *Case) needsControl(st *verdict.Step) bool {
 	return c.Reference != nil && st.Line != 0 && (st.Oracle == nil || !c.AsRecorded || c.isFromTables(st))
 }
@@ -19,7 +19,8 @@ func (c *Case) isFromTables(st *verdict.Step) bool {
 	return c.FromTables != nil && c.FromTables(st.Line)
 }
 
-// showsAgain returns the test of whether a rerun confirms a failure of the target. If the case is known to be stable, any failure does.
+// showsAgain returns a function that reports whether a rerun confirms the observation. Usually the same step must go wrong again. If the case is known
+// to be stable on the reference, any step that fails in the target will do.
 func (c *Case) showsAgain(o observation) func(*verdict.Result) bool {
 	if !c.needsControl(o.step) {
 		return failed
@@ -30,7 +31,7 @@ func (c *Case) showsAgain(o observation) func(*verdict.Result) bool {
 	}
 }
 
-// ruleOnAnswer rules on a different answer of the target. shows says whether another run has it too.
+// ruleOnAnswer rules on a different answer of the target. shows reports whether a rerun has the same difference.
 func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verdict.Result) bool) (outcome.Outcome, Tally) {
 	var t Tally
 	switch st := o.step; {
@@ -54,8 +55,8 @@ func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verd
 	return c.outcomeOf(o, t), t
 }
 
-// outcomeOf returns the outcome of an observation that the reference does not explain, or "" if it counts against the target. Against an
-// authority, it also counts if the deadline cut its retries short.
+// outcomeOf returns the outcome of an observation that the reference does not explain: late, rare or unconfirmed. It returns "" if the observation
+// counts against the target. Against an authority, an observation also counts if the deadline cut its retries short.
 func (c *Case) outcomeOf(o observation, t Tally) outcome.Outcome {
 	switch {
 	case t.OutOfTime && c.Pair != nil:
@@ -70,7 +71,8 @@ func (c *Case) outcomeOf(o observation, t Tally) outcome.Outcome {
 	return t.Doubt()
 }
 
-// tryAnswer runs a trial for each cell in which the sides differ, or the whole answer, and returns the most serious ruling.
+// tryAnswer runs the trial for a different answer, and returns its tally. A row of a sheet gets one trial for each cell that differs, and the most
+// serious ruling counts.
 func (c *Case) tryAnswer(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	line := o.step.Line
 	split := map[*verdict.Answer][][]string{}
@@ -114,8 +116,8 @@ func (c *Case) tryAnswer(ctx context.Context, o observation, shows func(*verdict
 	return c.keep(worst)
 }
 
-// aboutAnswer returns the question about a step's answer; the caller sets its read function. Excusing an answer takes as many reruns as confirming
-// it, because the stable fields are compared only in those runs. A sheet is too expensive for that and gets fewer.
+// aboutAnswer returns the question about a step's answer; the caller sets its read function. Between two builds, it takes as many reruns to excuse an
+// answer as noise as to confirm it, because only those reruns compare the fields that do not vary. A sheet is too slow for that, and gets fewer.
 func (c *Case) aboutAnswer(o observation) question {
 	about := Observation{Class: c.answerClass(), MustReturn: c.onlyLate(o.step)}
 	about.Exact = c.Pair != nil && c.Retries == 0 // the learned mask then decides, in hideNoise
@@ -141,8 +143,8 @@ func (c *Case) cells(line int, a *verdict.Answer) [][]string {
 	return c.Pair.Cells(line, a.Lines)
 }
 
-// tryRecorded runs the trial for a step in which the target was compared with the recording. Its wrong answer is treated as a failure, which the
-// reference may share.
+// tryRecorded runs the trial for a step in which the target was compared with the recording, not with a live answer. The wrong answer is treated as a
+// failure, so that it counts as inherited if the live reference gives the same wrong answer.
 func (c *Case) tryRecorded(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	shown := func(a *verdict.Answer) (s Shown) {
 		if got := a.Given(); got != nil && slices.Equal(got, o.step.Target.Given()) {
@@ -160,8 +162,8 @@ func (c *Case) tryRecorded(ctx context.Context, o observation, shows func(*verdi
 	return c.keep(c.try(ctx, o, q))
 }
 
-// hideNoise masks what varies on the reference at a step, in all runs. The rest of the difference then reads the same each time, so that
-// a baseline can accept it.
+// hideNoise learns a mask for what varies on the reference at the step on a line, and applies it to all runs of the case. The rest of the difference
+// then has the same cause in each run, so that a baseline can accept it.
 func (c *Case) hideNoise(line int) {
 	var answers [][]string
 	for _, r := range slices.Concat(c.reruns.results, c.references.results) {
@@ -212,12 +214,13 @@ func (p *Pair) hide(res *verdict.Result, line int, mask noise.Mask) {
 	Settle(res)
 }
 
-// mustBeStable reports whether noise in a step is for the user to fix: it is in a case of their own, and no second build learns a mask.
+// mustBeStable reports whether the user has to fix an answer that varies on the reference, by adding a mask or a wait. That holds for a step in the
+// user's own case, unless two builds are compared: for those the judge learns a mask itself.
 func (c *Case) mustBeStable(o observation) bool {
 	return c.Own && c.Pair == nil && o.step.Line != 0
 }
 
-// cutOffUnrefuted reports whether a trial ran out of time after a hit, or before all its retries had run.
+// cutOffUnrefuted reports whether a trial ran out of time without clearing the target: it had a hit, or some of its retries had not run.
 func (c *Case) cutOffUnrefuted(t Tally) bool {
 	return t.OutOfTime && (t.Hits > 0 || t.Runs < max(1, c.Retries))
 }

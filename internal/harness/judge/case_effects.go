@@ -12,10 +12,10 @@ import (
 // maxOrigins limits the differing steps of a case whose effects on later steps are traced.
 const maxOrigins = 4
 
-// traceEffects finds the differences of a case that come from the same input as an earlier one, and sets their Origin. That changes no outcome.
-// The case is rerun without the first differing step and the other differing steps of the same command. It is then rerun without the input before
-// that step, which counts only if the step's own difference disappears too. A cell of a sheet uses its own keys, so it is never an effect of an
-// earlier step.
+// traceEffects finds the differences of a case that only follow from an earlier one, and sets their Origin, so that reports can group them. For
+// example, if a SET stores another value, the later GET differs too. No outcome changes. The case is first rerun without the first differing step and
+// the other differing steps of the same command; a difference that disappears is an effect. The case is then rerun without the input before that step,
+// which counts only if the step's own difference disappears too. A cell of a sheet uses its own keys, so it is never an effect of an earlier step.
 func (c *Case) traceEffects(ctx context.Context, res *verdict.Result) {
 	var open []*verdict.Cause
 	for i := range res.Causes {
@@ -58,7 +58,7 @@ func (c *Case) traceEffects(ctx context.Context, res *verdict.Result) {
 	}
 }
 
-// gone reports whether a run has compared the step of a difference, and does not show it.
+// gone reports whether the difference v has disappeared in a run: its step was compared, and no longer has that cause.
 func gone(run *verdict.Result, v *verdict.Cause) bool {
 	st := stepAt(run, v.Line)
 	if st == nil || st.Faulty() {
@@ -68,7 +68,8 @@ func gone(run *verdict.Result, v *verdict.Cause) bool {
 	return compared && indexOf(run.Causes, *v) < 0
 }
 
-// isUnexplainedAnswer reports whether a cause is a different answer in a step, for which no ruling, entry or earlier step accounts.
+// isUnexplainedAnswer reports whether a cause is a different answer in a step that nothing explains yet: no ruling, no baseline entry and no earlier
+// step.
 func isUnexplainedAnswer(v *verdict.Cause) bool {
 	accepted := v.Known != "" && !v.New
 	explained := v.Follows || v.Outcome != "" || accepted

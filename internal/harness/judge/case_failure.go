@@ -17,7 +17,7 @@ import (
 type incident struct {
 	Shown
 	step *verdict.Step
-	// timing is set if a busy machine may have caused it.
+	// timing is set if a busy machine may have caused the failure, as with a timeout.
 	timing bool
 }
 
@@ -39,7 +39,8 @@ func failures(r *verdict.Result, side verdict.Source) (out []incident) {
 	return out
 }
 
-// SignatureOf returns how a side has failed in a step. It is empty if it has not.
+// SignatureOf returns the signature of a side's failure in a step, such as the error and the innermost functions of a crash. It is empty if that side
+// did not fail there.
 func SignatureOf(r *verdict.Result, st *verdict.Step, side verdict.Source) failure.Signature {
 	a := answerOf(st, side)
 	if a == nil || a.Fault == nil {
@@ -72,7 +73,7 @@ func first(list []incident, is func(incident) bool) incident {
 	return incident{}
 }
 
-// find returns the first failure of a side that has a signature.
+// find returns a side's first failure with the given signature, or the zero incident.
 func find(r *verdict.Result, side verdict.Source, signature failure.Signature) incident {
 	return first(failures(r, side), func(f incident) bool { return f.Failure == signature })
 }
@@ -139,7 +140,8 @@ func (c *Case) ruleOnTarget(ctx context.Context, o observation, f incident) (out
 	return c.outcomeOf(o, t), t
 }
 
-// ruleOnReference rules on a failure of the reference. The target then runs the case alone, and whatever happens to it gets its own ruling.
+// ruleOnReference rules on a failure of the reference. That failure ends the run for both sides, so the target then runs the case alone. Any failure
+// of the target in that run gets its own ruling.
 func (c *Case) ruleOnReference(ctx context.Context, o observation, f incident) (outcome.Outcome, Tally) {
 	switch t := c.tryFailure(ctx, o, f, verdict.Oracle); {
 	case f.Failure == failure.SetUp && t.Hits == t.Runs:
@@ -154,8 +156,8 @@ func (c *Case) ruleOnReference(ctx context.Context, o observation, f incident) (
 	}
 }
 
-// Urgent reports whether a result is ruled on at once. Load cannot cause a crash, so there is no point in waiting for a quiet machine.
-// Nor can another case confirm a result in which one side has not run.
+// Urgent reports whether a result is judged at once, instead of later on a quiet machine. That holds for a failure that load cannot cause, such as a
+// crash, if it is the reference's or if the case is unsafe. One side has not run in such a result, so no other case can confirm it.
 func Urgent(r *verdict.Result) bool {
 	certain := func(f incident) bool { return !f.timing }
 	return slices.ContainsFunc(failures(r, verdict.Oracle), certain) && r.Verdict == verdict.OracleFault ||
@@ -175,12 +177,13 @@ func (q *question) accusedFails(r *verdict.Result) bool {
 	return failed(r) || r.TargetFailed()
 }
 
-// authorityUnasked reports whether the time ran out before a live authority got the step in which the target has failed.
+// authorityUnasked reports whether the time ran out before the live, trusted reference was sent the step at which the target failed. It is then
+// unknown whether the reference fails there too.
 func (c *Case) authorityUnasked(o observation, t Tally) bool {
 	return c.Pair == nil && c.Reference != nil && t.OutOfTime && t.Controls == 0 && o.step.Oracle == nil
 }
 
-// vanished reports whether a complete trial has shown a failure on neither side.
+// vanished reports whether a trial has run to its end, and neither side has shown the failure again.
 func (t Tally) vanished() bool {
 	return t.Ruling != Inherited && t.Runs > 0 && t.Hits == 0 && !t.OutOfTime
 }

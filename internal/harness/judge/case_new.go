@@ -76,11 +76,11 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 	return res
 }
 
-// mayBeRightByChance reports whether a difference from an authority is written to the baseline even if it does not reproduce: a random order is
-// often the right one.
+// mayBeRightByChance reports whether a difference from an authority is written to the baseline even if it does not reproduce. That holds for a reply
+// in another order: a target that answers in random order often hits the right one by chance.
 func (c *Case) mayBeRightByChance(v *verdict.Cause) bool { return v.Reordered && c.Pair == nil }
 
-// indexOf finds the same difference in the same step, whatever its values.
+// indexOf returns the index of the cause that is the same difference as v, in the same step, or -1. The values in the answers may differ.
 func indexOf(causes []verdict.Cause, v verdict.Cause) int {
 	return slices.IndexFunc(causes, func(o verdict.Cause) bool {
 		return cmp.Or(o.Exact, o.Key) == cmp.Or(v.Exact, v.Key) && o.Step == v.Step && o.Line == v.Line

@@ -12,10 +12,12 @@ import (
 
 // A ruling covers one step. If that step has kept two builds from comparing the rest of a case, the case is repeated without it.
 
-// frequentFailure is how often an inherited failure may end a case or a repetition before cases stop trying to get past it.
+// frequentFailure is how often one inherited failure may end a case or a repetition. After that, cases are no longer repeated to get past that
+// failure, because each repetition costs new servers.
 const frequentFailure = 50
 
-// decideRest repeats a case without its blocking steps until every other step is compared, and merges the repetitions into its result.
+// decideRest repeats a case without the steps that ended it early, until every other step has been compared. It merges the repetitions into res. For
+// example, if both builds crash at step 3, a repetition without step 3 compares the steps after it.
 func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Result {
 	cases := []*Case{c}
 	for last := res; ctx.Err() == nil && !c.endsInFrequentFailure(last); {
@@ -46,22 +48,22 @@ func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Res
 	return res
 }
 
-// copySettingsTo copies the settings of this case to a variant of it.
+// copySettingsTo copies the settings of c to next, which is a variant of the same case, and returns next.
 func (c *Case) copySettingsTo(next *Case) *Case {
 	next.Retries, next.Parallel, next.Confirmed, next.Register, next.failed = c.Retries, c.Parallel, c.Confirmed, c.Register, c.failed
 	return next
 }
 
-// endsInFrequentFailure reports whether a run has ended with a crash or a hang that both builds hit frequently. A sheet goes on regardless,
-// because it does not repeat its earlier rows.
+// endsInFrequentFailure reports whether a run has ended with a crash or a hang that both builds have hit more than [frequentFailure] times. It is
+// false for a sheet, which is cheap to continue, because a repetition leaves out the earlier rows.
 func (c *Case) endsInFrequentFailure(r *verdict.Result) bool {
 	return r.Grids == nil && slices.ContainsFunc(slices.Concat(failures(r, verdict.Target), failures(r, verdict.Oracle)), func(f incident) bool {
 		return f.step == &r.Steps[len(r.Steps)-1] && f.step.Outcome.IsInherited() && c.Register.Excused(f.Failure) > frequentFailure
 	})
 }
 
-// decideAlone rules on what the target has done alone, after a step on which the reference fails. A failure there may need that step, so no
-// repetition shows it. It returns nil unless such a failure counts.
+// decideAlone rules on the runs in which the target ran alone, past a step on which the reference fails. A later failure of the target may need that
+// very step, so the repetitions without the step cannot show it. decideAlone returns nil unless such a failure counts against the target.
 func (c *Case) decideAlone(ctx context.Context, res *verdict.Result) *verdict.Result {
 	for _, r := range c.targets.results {
 		for _, f := range failures(r, verdict.Target) {
@@ -113,8 +115,8 @@ func labelCauses(res *verdict.Result, st *verdict.Step) {
 	}
 }
 
-// join merges a repetition into the first result: it adds the steps that only the repetition reached or failed. The evidence comes from the first
-// of the two runs to fail.
+// join merges next, a repetition of a case, into its first result. It adds the steps that only the repetition has reached, or that differ only there.
+// The transcripts and logs are those of first, unless only next has a failure that is not excused.
 func join(first, next *verdict.Result) *verdict.Result {
 	out := *next
 	if hasUnexcusedFailure(first) || !hasUnexcusedFailure(next) {
@@ -164,7 +166,7 @@ func stoppedByReference(res *verdict.Result, left []*verdict.Step) bool {
 	return res.End == "" && left[0].Verdict != verdict.Known
 }
 
-// endedByLastStep reports whether a run could go on without its last step.
+// endedByLastStep reports whether a run was ended by its last step, so that a repetition without that step could get further.
 func endedByLastStep(r *verdict.Result) bool {
 	if r.End != "" || r.NotRun || r.Unreached != "" { // the run is complete, or stopped for another reason
 		return false
@@ -173,7 +175,7 @@ func endedByLastStep(r *verdict.Result) bool {
 	return !stops && len(r.Steps) > 0 && r.Steps[len(r.Steps)-1].Verdict != verdict.Unknown
 }
 
-// differsOnlyNow reports whether a step differs in a repetition, after it had passed or varied.
+// differsOnlyNow reports whether the step st differs in a repetition, although old, the same step in the first run, passed or was noise.
 func differsOnlyNow(old, st *verdict.Step) bool {
 	return (old.Verdict == verdict.Pass || old.Outcome == outcome.Varies) && (st.Verdict == verdict.Fail || st.Verdict == verdict.Known)
 }

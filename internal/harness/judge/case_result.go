@@ -13,8 +13,9 @@ import (
 // maxQuoted is how many bytes of a step or an answer go into a message, which should stay one line.
 const maxQuoted = 200
 
-// excuse returns the result of a case in which no observation counts against the target. An inherited or fixed failure keeps its evidence.
-// Otherwise the run that got furthest counts, with a mark at each step in which another one went wrong.
+// excuse returns the result of a case in which no observation counts against the target. If a run has an inherited or a fixed failure, that run is the
+// result, so that its evidence is kept. Otherwise the result is the run that got furthest. Each step that went wrong in another run is marked with its
+// outcome.
 func (c *Case) excuse(excused []observation) *verdict.Result {
 	if excused == nil {
 		return c.reruns.results[0]
@@ -39,7 +40,8 @@ func (c *Case) excuse(excused []observation) *verdict.Result {
 	return c.reviseVerdicts(res)
 }
 
-// Retries returns the counts of a trial for a result. first is nil unless the case is flaky.
+// Retries returns the counts of a trial in the form that a result stores. first is the run that went wrong in a flaky case, and nil for any other
+// case.
 func (t Tally) Retries(first *verdict.Result) *verdict.Retries {
 	return &verdict.Retries{Plays: t.Runs, Came: t.Hits, Rates: t.Rates, First: first}
 }
@@ -137,7 +139,8 @@ func (c *Case) otherAnswer(st *verdict.Step) string {
 	return ""
 }
 
-// displaces reports whether an observation becomes the one that a flaky result shows: the first, or the first that is unconfirmed.
+// displaces reports whether o becomes the observation that a flaky result reports. The first one does, and an unconfirmed one replaces any milder one.
+// shown is the outcome of the observation that is reported so far.
 func (o observation) displaces(res *verdict.Result, shown outcome.Outcome) bool {
 	return res.Flaky() == "" || o.ruled == outcome.Unconfirmed && shown != o.ruled
 }
@@ -147,7 +150,7 @@ func isExcusedSetUp(res *verdict.Result, st *verdict.Step) bool {
 	return res.NotRun && st.Verdict == verdict.Skip && st.Outcome != ""
 }
 
-// keepsVerdict reports whether reviseVerdicts leaves a step as it is: it has not failed, its failure is not excused, or both sides fail.
+// keepsVerdict reports whether reviseVerdicts leaves a step as it is: the step has not failed, nothing excuses it, or both sides fail in it.
 func (c *Case) keepsVerdict(st *verdict.Step) bool {
 	unexcused := c.Pair != nil && st.Outcome == ""
 	return st.Verdict != verdict.Fail || unexcused || st.Outcome.IsInherited()

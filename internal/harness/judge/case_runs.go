@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
-// question is an observation of a case, with the way to read a run as a sample of it.
+// question is an observation of a case, together with the policy for its trial and a function that turns a run of the case into a sample.
 type question struct {
 	Observation
 	policy Policy
@@ -21,12 +21,12 @@ type question struct {
 	read func(*verdict.Result) Sample
 	// control is the side that may be run alone, if any.
 	control verdict.Source
-	// settled is [Input].Settled.
+	// settled, if not nil, reports whether another trial has made further runs needless.
 	settled func() bool
 }
 
-// laterReruns limits the reruns of each trial in a case that has already failed. They cannot change its verdict, and are often about racy effects
-// of the first difference.
+// laterReruns limits the reruns of each further trial in a case that has already failed. Such a trial cannot change the case's verdict, and is often
+// about a racy effect of the first difference.
 const laterReruns = 12
 
 // policy returns the policy for a question. least is the minimum number of reruns for two builds.
@@ -41,7 +41,7 @@ func (c *Case) policy(least int) Policy {
 	return p
 }
 
-// try puts a question to the judge. All questions about a case share its runs.
+// try runs the trial for a question. All trials of a case share its runs, so a later trial first reads the reruns of the earlier ones.
 func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 	var reading sync.Mutex
 	read := func(r *verdict.Result) Sample {
@@ -86,7 +86,7 @@ func (c *Case) retry(ctx context.Context, o observation, limit int, shows func(*
 	return c.keep(c.try(ctx, o, question{Observation: Observation{Class: Broken}, policy: Retrying(limit), read: read}))
 }
 
-// keep saves a trial for the result.
+// keep saves a trial as evidence for the case's result, and returns its tally.
 func (c *Case) keep(t Trial) Tally {
 	c.trials = append(c.trials, t.Saved()...)
 	return t.Tally
@@ -100,13 +100,14 @@ func (c *Case) rerun(ctx context.Context) *verdict.Result {
 	return res
 }
 
-// pool keeps the runs of a case under one configuration, so that every trial can use them.
+// pool keeps the runs of a case on one set of sides, such as the reference alone, so that every trial can reuse them.
 type pool struct {
 	mu      sync.Mutex // held while a trial adds a result
 	results []*verdict.Result
 }
 
-// series returns a function that gives another run with each call, but never the observed one. It uses up the earlier runs first.
+// series returns a function that gives another run with each call. That function first hands out the runs in the pool, except for observed, and then
+// calls run for new ones.
 func (p *pool) series(run func(context.Context) *verdict.Result, observed *verdict.Result) func(context.Context) *verdict.Result {
 	earlier := slices.DeleteFunc(slices.Clone(p.results), func(r *verdict.Result) bool { return r == observed })
 	var calls atomic.Int64
@@ -124,7 +125,7 @@ func (p *pool) series(run func(context.Context) *verdict.Result, observed *verdi
 	}
 }
 
-// furthest returns a run that passed if there is one, and of those the last with the most steps.
+// furthest returns the run with the most steps among those that passed, or among all runs if none passed. The later run wins a tie.
 func (p *pool) furthest() (best *verdict.Result) {
 	for _, r := range p.results {
 		if best == nil || isAtLeastAsGood(r, best) {
@@ -142,7 +143,7 @@ func stepAt(r *verdict.Result, line int) *verdict.Step {
 	return nil
 }
 
-// endsBeforeAnswer reports whether a rerun has not got to the answer that is being tried.
+// endsBeforeAnswer reports whether the rerun r ended before the step whose answer is on trial.
 func (c *Case) endsBeforeAnswer(r *verdict.Result, o observation) bool {
 	return c.needsControl(o.step) && !o.step.Faulty() && stepAt(r, o.step.Line) == nil
 }

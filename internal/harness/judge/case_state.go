@@ -10,8 +10,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
-// Facts rules on each difference of a final snapshot, separately, so that a fact that always differs does not get a random one confirmed with it.
-// The case's runs must end with a snapshot. It returns the most serious ruling and the differences that are noise, and adds the trials to res.
+// Facts rules on the differences of a final snapshot. Each gets its own trial, because otherwise a fact that always differs would get a random one
+// confirmed along with it. The case's runs must end with a snapshot. Facts returns the most serious ruling and the differences that are noise, and
+// adds the trials to res.
 func (c *Case) Facts(ctx context.Context, res *verdict.Result, step *verdict.Step, all []state.Difference) (worst Tally, varying []state.Difference) {
 	o := observation{run: &verdict.Result{Steps: []verdict.Step{*step}}, step: step}
 	for i, d := range all {
@@ -31,7 +32,7 @@ func (c *Case) Facts(ctx context.Context, res *verdict.Result, step *verdict.Ste
 	return worst, varying
 }
 
-// Narrow returns a copy of a snapshot that has failed for only some of its differences.
+// Narrow returns a failed copy of a snapshot step that shows only the given differences.
 func Narrow(step *verdict.Step, differences ...state.Difference) *verdict.Step {
 	out, reference, target := *step, *step.Oracle, *step.Target
 	reference.Lines, target.Lines = state.Select(step.Want, differences), state.Select(target.Lines, differences)
@@ -42,7 +43,8 @@ func Narrow(step *verdict.Step, differences ...state.Difference) *verdict.Step {
 // IsFlaky reports whether a complete trial has neither confirmed nor explained its observation.
 func (t Tally) IsFlaky() bool { return (t.Ruling == Unconfirmed || t.Ruling == Rare) && !t.OutOfTime }
 
-// MarkFlakyEnd notes in res that its final snapshot differs only now and then. step is that snapshot, and facts counts its differences.
+// MarkFlakyEnd notes in res that its final snapshot differs only now and then. step is the snapshot that differed, and facts is the number of its
+// differences.
 func (t Tally) MarkFlakyEnd(res *verdict.Result, step *verdict.Step, facts int) {
 	first := *res
 	first.Verdict, first.Cause, first.Steps = verdict.Fail, Explain(step), append(slices.Clip(first.Steps), *step)
@@ -50,8 +52,8 @@ func (t Tally) MarkFlakyEnd(res *verdict.Result, step *verdict.Step, facts int) 
 	res.Facts.Add(res.End, facts)
 }
 
-// OtherFailure returns a rerun in which only the target has failed, at a step that has no such failure in res, and that step. It is nil if
-// there is none.
+// OtherFailure looks in the reruns for a failure of the target alone, at a step that did not fail in res. It returns that rerun and the step, or nil
+// if there is none.
 func (c *Case) OtherFailure(res *verdict.Result) (*verdict.Result, *verdict.Step) {
 	for _, r := range c.reruns.results {
 		for _, f := range failures(r, verdict.Target) {
@@ -73,7 +75,8 @@ func endOf(r *verdict.Result) *verdict.Step {
 	return nil
 }
 
-// factsIn reads what the final snapshot of a run says about the facts of some differences.
+// factsIn returns a function that turns a run into a sample. The sample has only those facts of the final snapshot that the given differences are
+// about.
 func factsIn(differences []state.Difference) func(*verdict.Result) Sample {
 	return func(r *verdict.Result) (s Sample) {
 		if end := endOf(r); end != nil {
@@ -84,9 +87,9 @@ func factsIn(differences []state.Difference) func(*verdict.Result) Sample {
 	}
 }
 
-// tryEnd runs the trial for a final snapshot that differs. With two builds, the run itself has completed the test. An authority has had only one
-// round, which is too few if it picks a value at random and the target always picks the same one. It gets its remaining runs here, once for each
-// cause.
+// tryEnd runs the trial for a final snapshot that differs. Between two builds, [Case.Facts] has already completed the test. Against an authority,
+// Facts has run only one round. That is too few if the reference picks a value at random and the target always picks the same one, so the reference
+// gets its remaining runs here, once for each cause.
 func (c *Case) tryEnd(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	if slices.ContainsFunc(o.run.Causes, func(v verdict.Cause) bool { return v.Line == 0 && v.Rates != "" }) {
 		return Tally{Ruling: Confirmed}
@@ -102,9 +105,9 @@ func (c *Case) tryEnd(ctx context.Context, o observation, shows func(*verdict.Re
 	return retried
 }
 
-// Fields rules on the filtered fields in which two builds differ in a result, and notes in known what has changed and what varies. The slower
-// build may always be caught in a transient state, so a change must also show in late, a variant of the case that pauses before it reads the
-// fields.
+// Fields rules on the fields that a step filters out of its answer, where the two builds differ in them. It notes in known which fields have changed,
+// and which vary. The slower build may always be caught in a transient state, so a change must also show in late, a variant of the case that pauses
+// before it reads the fields.
 func (c *Case) Fields(ctx context.Context, res *verdict.Result, known *noise.Fields, late *Case) {
 	varies := map[noise.Difference]bool{} // the keys have Line set to zero
 	for _, d := range known.Differences(res) {

@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	// countReruns is the number of reruns in which a counter must differ. Equal builds do so in a given direction with a probability of at most 1
-	// in 48,620.
+	// countReruns is the number of reruns in which a counter must differ. By chance, equal builds differ that often in a given direction in at most
+	// one trial of 48,620.
 	countReruns = 9
 	// countMargin is the minimum gap between the target's values and the reference's, in multiples of the reference's range.
 	countMargin = 2
 )
 
-// compareCounts is [Rule] for a counter. A run has thousands that differ by chance, so the first rerun that does not show the difference
-// ends the trial.
+// compareCounts is [Rule] for a counter, such as the number of calls of a command. Thousands of counters in a run differ by chance, so the first rerun
+// that does not show the difference ends the trial.
 func (t *Table) compareCounts() (tally Tally, more Request) {
 	number := func(s Shown) float64 {
 		n, _ := strconv.ParseFloat(s.Answer[0], 64) // [Case.Count] has written it
@@ -67,7 +67,8 @@ func (t *Table) compareCounts() (tally Tally, more Request) {
 	return tally, more
 }
 
-// Count rules on a counter in which two builds differ at the end of a case, and adds the trial to its result. settled is [Input].Settled.
+// Count rules on a counter in which two builds differ at the end of a case. If the difference is confirmed, it adds the trial to the case's result.
+// settled, if not nil, reports whether another trial has made further runs needless.
 func (c *Case) Count(ctx context.Context, builds counts.Builds, s counts.Suspect, settled func() bool) Tally {
 	q := question{policy: ComparingRates(1), settled: settled}
 	q.Observation = Observation{Place: fmt.Sprintf("counter %s of %s", s.Name, s.Node), Class: Difference, Number: true}
@@ -85,7 +86,7 @@ func (c *Case) Count(ctx context.Context, builds counts.Builds, s counts.Suspect
 	return t.Tally
 }
 
-// CountStep returns the step that shows gaps, as facts.
+// CountStep returns a failed step that shows the counters in which two builds differ, written like the facts of a snapshot.
 func CountStep(gaps ...counts.Gap) *verdict.Step {
 	step := &verdict.Step{Phase: "counters at the end", Text: causekey.Counter, Verdict: verdict.Fail, Target: new(verdict.Answer)}
 	for _, g := range gaps {
@@ -99,8 +100,8 @@ func CountStep(gaps ...counts.Gap) *verdict.Step {
 	return step
 }
 
-// UpholdCounts adds the confirmed counters of a case to its result, as one step. It fails unless the baseline accepts every one. causes has
-// the cause of each gap, which is zero if differences are not named.
+// UpholdCounts adds the confirmed counters of a case to its result, as one step. That step fails unless the baseline accepts every counter. causes has
+// one cause for each gap; a cause is zero if the run does not name differences.
 func UpholdCounts(res *verdict.Result, gaps []counts.Gap, causes []verdict.Cause) {
 	for _, v := range causes {
 		o := outcome.Different

@@ -6,23 +6,23 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// This file closes the entries of a run. No other code does.
+// This file closes the entries of a run's register. No other code does, so nothing that was planned or seen can be dropped without an outcome.
 
 // isPostponed reports whether an outcome only says that the time ran out first. Such an outcome closes no entry.
 func isPostponed(o outcome.Outcome) bool { return o == outcome.Stopped || o == outcome.Unasked }
 
-// CloseEntry closes an entry with an outcome.
+// CloseEntry closes the entry e, unless its outcome o only says that the time ran out.
 func CloseEntry(entries *register.Entries, e register.Entry, o outcome.Outcome) {
 	if !isPostponed(o) {
 		entries.CloseEntry(e)
 	}
 }
 
-// CloseFiled closes the entry of a failure that has become a finding, which has its outcome.
+// CloseFiled closes the entry of a failure that triage has filed as a finding. The finding carries the outcome from then on.
 func CloseFiled(entries *register.Entries, e register.Entry) { entries.CloseEntry(e) }
 
-// CloseCase closes the entry of a case with its result. A case that has already failed keeps its result when the run is stopped, so this
-// opens an entry for whatever the result has postponed.
+// CloseCase closes the entry of a case that has a result. If the run was stopped, that result may have a trial or a counter that is still undecided.
+// CloseCase opens a new entry for that, so that the run counts as incomplete.
 func CloseCase(entries *register.Entries, e register.Entry, res *verdict.Result) {
 	entries.CloseEntry(e)
 	counts := res.Counts()
@@ -42,8 +42,8 @@ func hasPostponed(t outcome.Tally) bool {
 	return false
 }
 
-// PostponeCounters rules on the suspect counters of a result, which have had no trial because the run was stopped. The survey had counted
-// them as transient.
+// PostponeCounters marks the counters of a result that differed but got no trial, because the run was stopped. They had been counted as transient,
+// which passes, and now count as stopped.
 func PostponeCounters(res *verdict.Result, suspects int) {
 	res.Facts.Add(outcome.Transient, -min(suspects, res.Facts[outcome.Transient]))
 	res.Facts.Add(outcome.Stopped, suspects)

@@ -63,7 +63,7 @@ func FirstDifference(want, got []string) string {
 	return "agrees"
 }
 
-// Lacking returns what the first side that cannot run the step lacks, or "".
+// Lacking returns what keeps a side from running the step, such as a missing command, or "". The reference is asked first.
 func Lacking(step *verdict.Step) string {
 	for _, a := range []*verdict.Answer{step.Oracle, step.Target} {
 		if a != nil && a.Lacks != "" {

@@ -11,16 +11,16 @@
 //
 // docs/dev/judge.md gives the thresholds of both policies.
 //
-// Between two builds, every input of a failure gets at least three reruns, so that an old crash does not excuse a higher rate. Only if
-// those decide nothing do the other inputs with that signature count. The failure is then new if all their reruns together pass the test,
-// and inherited if 24 reruns do not show it again and the reference has had it elsewhere. A new race with the signature of an old crash is
-// therefore missed as often as it stays away for 24 reruns.
+// Between two builds, every input of a failure gets at least three reruns, so that an old crash does not excuse a higher rate. Only if those reruns
+// decide nothing do the other inputs with the same signature count. The failure is then new if the reruns of all those inputs together pass the test.
+// It is inherited if 24 reruns do not show it again and the reference has had it on another input. A new race with the signature of an old crash is
+// therefore missed whenever the race stays away for 24 reruns.
 //
 // A fuzzer's input may corrupt memory, after which a server fails in changing places. So an irregular crash or hang is also inherited if
 // the same input makes the reference crash, hang or send a malformed reply.
 //
-// A missed time limit is late, and passes, if it never repeats and the reference was slow too. Against a recording it only has to pass
-// every retry, unless a reply never came.
+// A missed time limit counts as late, and passes, if it never repeats and the reference was slow too. A recording has no speed to compare with, so
+// there the target only has to pass every retry. A command that never got its reply is not excused in this way.
 //
 // Invariant: a ruling depends only on its table and its policy, and a run that was cut short counts for neither side.
 package judge
@@ -35,10 +35,10 @@ import (
 
 // Input has the functions that repeat a case, an episode of packets or a schedule on fresh servers.
 type Input struct {
-	// Rerun runs the input on both sides. Unless they are two builds, it may leave the side that is not accused to Control.
+	// Rerun runs the input on both sides. Against an authority, Rerun may run only the accused side, and leave the other side to Control.
 	Rerun func(ctx context.Context) Sample
-	// Control, if not nil, runs the input on the side that is not accused; n counts the calls. If unstable is set, the accused side has changed
-	// its answer, and the control may disturb the timing to see whether that explains it.
+	// Control, if not nil, runs the input on the side that is not accused; n counts the calls. unstable is set if the accused side has not shown the
+	// observation in every rerun. Control may then disturb the timing, to see whether timing alone causes the observation.
 	Control func(ctx context.Context, n int, unstable bool) Sample
 	// Parallel is how many runs may go on at once.
 	Parallel int
@@ -47,7 +47,8 @@ type Input struct {
 	Slow bool
 	// Settled, if not nil, reports whether another trial has made further runs needless.
 	Settled func() bool
-	// Register pools the trials of a failure of the target, unless it is zero. Name is the same for all trials of this input, or empty.
+	// Register, if not zero, adds up the counts of all trials of one failure of the target. Name identifies the input in Register, so all trials of
+	// one input must use the same Name. It is empty if the input is not known.
 	Register register.Register
 	Name     string
 }
@@ -94,12 +95,13 @@ func Try(ctx context.Context, in Input, o Observation, p Policy) Trial {
 // can decide a race every time, so two builds take turns.
 func TargetFirst(ctx context.Context) bool { return runenv.Of(ctx).TargetFirst }
 
-// Repeat is [parallel.Repeat], by which all samples are taken.
+// Repeat calls run n times, at most width at once; see [parallel.Repeat]. Every sample is taken through Repeat.
 func Repeat[T any](ctx context.Context, n, width int, run func(i int) T) []T {
 	return parallel.Repeat(ctx, n, width, run)
 }
 
-// isLaterRound reports whether the sequential test of two builds has begun, whose rounds may have any size.
+// isLaterRound reports whether a trial of two builds is past its first round of reruns. Later rounds may have any size, so a slow input can fill all
+// its parallel slots.
 func isLaterRound(o Observation, p Policy, tally Tally) bool {
 	return !o.Number && p.Sequential && tally.Runs > 0
 }

@@ -16,9 +16,10 @@ const (
 	Survive Duty = "survive" // to survive the input and keep the data, whatever the reference does
 	Hold    Duty = "hold"    // to pass each check of a cluster that the reference passes
 	KeepUp  Duty = "keep-up" // to perform not much worse than the reference
-	// TakeTurns is to run in virtual time as the reference does. The library that it takes may be to blame for a failure.
+	// TakeTurns is the duty to run in virtual time, as the reference does. Virtual time needs slotdiff's preloaded library, so that library may be to
+	// blame for a failure.
 	TakeTurns Duty = "take-turns"
-	// TakeTurnsAlone is the same without another build, so that nothing tells the target's failure from the library's.
+	// TakeTurnsAlone is TakeTurns without another build to compare with. Nothing then tells a bug of the target from a bug of the library.
 	TakeTurnsAlone Duty = "take-turns-alone"
 	// BearBreakpoints is no requirement: the failure shows only with the breakpoints that slotdiff has put on the target.
 	BearBreakpoints Duty = "bear-breakpoints"
@@ -34,8 +35,8 @@ func DutyOfStall(reference refkind.Kind) Duty {
 	return TakeTurnsAlone
 }
 
-// Outcome returns what a failure counts as. It is empty for an unexcused failure of the target, which counts as different if it is confirmed, and
-// as unconfirmed otherwise.
+// Outcome returns the outcome that excuses the failure of a trial or leaves it open, such as inherited or fixed. It is empty if nothing excuses the
+// target. The caller then counts the failure as different if it is confirmed, and as unconfirmed otherwise.
 func (t Trial) Outcome() outcome.Outcome {
 	switch o := t.Table.Observation; {
 	case o.Duty == TakeTurnsAlone && (t.Ruling == Confirmed || t.Ruling == Inherited):
@@ -71,16 +72,17 @@ func (d Duty) shared() outcome.Outcome {
 	return outcome.Waived
 }
 
-// AsSeen rules on an observation by the run that showed it, because its input cannot be repeated or need not be.
+// AsSeen rules on an observation from the one run that showed it, without reruns. It is for an input that cannot be repeated, or need not be.
 func AsSeen(o Observation) Trial { return Try(context.Background(), Input{}, o, Retrying(0)) }
 
-// Unchecked counts the checks that were left out because their duty is [Released].
+// Unchecked returns the tally for n checks that were left out because the reference itself fails them; see [Released].
 func Unchecked(n int) (t outcome.Tally) {
 	t.Add(Released.shared(), n)
 	return t
 }
 
-// Standing returns the ruling that corresponds to a stored finding. noise says that the reference varies in the same way.
+// Standing returns the ruling for a finding that was stored with the outcome o. noise says that the reference varies in the same way, and reproduces
+// that the finding has shown again.
 func Standing(o outcome.Outcome, noise, reproduces bool) Ruling {
 	switch {
 	case noise:
@@ -93,7 +95,7 @@ func Standing(o outcome.Outcome, noise, reproduces bool) Ruling {
 	return Unconfirmed
 }
 
-// Until returns the tally with OutOfTime set to whether ctx has ended.
+// Until returns a copy of the tally in which OutOfTime says whether ctx has ended.
 func (t Tally) Until(ctx context.Context) Tally {
 	t.OutOfTime = ctx.Err() != nil
 	return t

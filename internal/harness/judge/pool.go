@@ -10,14 +10,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// A failure is judged by the reruns of its own input, those of earlier trials included. Only if they decide nothing do the other
-// inputs with its signature count. So an old crash never excuses an input on which the target is clearly worse.
+// A failure is judged by the reruns of its own input, including the reruns of earlier trials. Only if those decide nothing do other inputs with the
+// same signature count. So an old crash never excuses an input on which the target is clearly worse.
 
-// maxSightings is how often a failure that rarely reproduces may be seen before it stops looking like a race of both builds. Each sighting gives
-// the reference dozens of runs in which to show it.
+// maxSightings is how often the target may show a failure that rarely reproduces, and still pass. Each sighting gives the reference dozens of reruns,
+// so a race that both builds have would by then have shown on the reference too.
 const maxSightings = 2
 
-// plus adds the counts of earlier trials, once this one has shown the symptom too.
+// plus adds the counts of earlier trials of the same input to s, but only once a rerun of this trial has shown the symptom too.
 func (s symptom) plus(earlier register.Counts) symptom {
 	if s.hits+s.shared == 0 {
 		return s
@@ -47,12 +47,14 @@ func (t *Table) bySignature(p Policy, tally Tally, more Request) (Tally, Request
 	return tally, more
 }
 
-// mayPassAsSighting is false if the reruns have mostly ended too early to say anything, or if only the target keeps hitting the failure.
+// mayPassAsSighting reports whether a failure that hardly ever reproduces may pass. It may not if the reference's reruns mostly ended too early to say
+// anything, or if only the target keeps hitting the failure.
 func (t *Table) mayPassAsSighting() bool {
 	return !t.obstructed() && (t.Sightings <= maxSightings || t.Elsewhere)
 }
 
-// worseOverAllInputs applies the test to the reruns of all inputs with the signature. This input must have at least one hit.
+// worseOverAllInputs reports whether the target fails significantly more often than the reference, over the reruns of all inputs with this signature.
+// It is false unless this input has at least one hit.
 func (t *Table) worseOverAllInputs(tally Tally) bool {
 	if tally.Hits == 0 || t.BySignature.Runs == 0 || t.obstructed() {
 		return false
@@ -64,7 +66,8 @@ func (t *Table) worseOverAllInputs(tally Tally) bool {
 	return fisher(all.Hits, all.Shared, all.Runs) <= level
 }
 
-// isRaceOfBoth reports whether the reference has the failure on another input, and this one does not cause it.
+// isRaceOfBoth reports whether a failure looks like a race that both builds have: the reference has had it on another input or is listed with it, and
+// this input does not reliably cause it.
 func (t *Table) isRaceOfBoth(tally Tally) bool {
 	if !t.Elsewhere && !t.Listed {
 		return false
@@ -75,8 +78,8 @@ func (t *Table) isRaceOfBoth(tally Tally) bool {
 	return tally.Hits == 0 && !t.MustReturn && !t.Seen.Target.Failure.Vague()
 }
 
-// crashesBoth reports whether a crash has never reproduced on an input that crashes the reference. Both crashes may then come from the same
-// corrupt memory. A crash that does reproduce is not excused, because a long trace may have an old crash and a new one.
+// crashesBoth reports whether the target's crash has never reproduced, while the same input has crashed the reference in a rerun. Both crashes may
+// then come from the same corrupt memory. A crash that does reproduce is not excused, because a long trace may have an old crash and a new one.
 func (t *Table) crashesBoth(tally Tally) bool {
 	ends := func(run Sample) bool { return run.Reference.Failure.Ended() }
 	return tally.Hits == 0 && t.Seen.Target.Failure.Ended() && slices.ContainsFunc(t.Reruns, ends)
@@ -100,7 +103,7 @@ func (t Trial) enter(r register.Register, input string) {
 	}
 }
 
-// Enter notes in the register that a failure of the target has its final outcome.
+// Enter notes in the register that the target's failure with the signature s has its final outcome, so that it is not judged again as a stray failure.
 func Enter(r register.Register, s failure.Signature, o outcome.Outcome) {
 	if o == outcome.Accepted || refkind.OtherBuild.ExitPolicy().Exit(o) != outcome.ExitOK {
 		r.Report(s)
@@ -109,8 +112,8 @@ func Enter(r register.Register, s failure.Signature, o outcome.Outcome) {
 	}
 }
 
-// EnterCase is [Enter] for the failures in the final result of a case. A step shows one failure of a server, and its outcome covers the server's
-// other failures at that step, such as further leaks. In a case that fails, it covers the failures of all runs.
+// EnterCase calls [Enter] for the failures in the final result of a case. A step shows only one failure of a server, so its outcome also covers the
+// server's other failures at that step, such as further leaks. If the case fails, the outcome covers the target's failures in all runs of the case.
 func EnterCase(r register.Register, res *verdict.Result) {
 	rows := r.Target.On(res.Case)
 	for i := range res.Steps {
@@ -136,7 +139,8 @@ func neverReproduced(tally Tally) bool {
 	return tally.Hits == 0 && tally.Runs >= LoneReruns
 }
 
-// coversRow reports whether the outcome of a step covers a row: a leak there, or anything there if the step is accepted.
+// coversRow reports whether the outcome of a step also covers a failure that the register has at the same line. That holds for a leak, and for any
+// failure if a baseline accepts the step.
 func coversRow(st *verdict.Step, row register.Row) bool {
 	return row.Step == st.Line && (row.Signature.Leaks() || st.Verdict == verdict.Known)
 }

@@ -9,14 +9,15 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// Public reports whether a failure of the target may be published. Any other may be in a released build, and so be a vulnerability.
-// onReference says that the reference has a row for its input or its signature. What a baseline accepts is published there already.
+// Public reports whether a failure of the target with the outcome o may be shown in a public log. That is safe only if the failure is new in the
+// target, or if a baseline accepts it and so has published it already. Any other failure may be in a released build, and so be a vulnerability.
+// onReference says that the reference has failed too, on the same input or with the same signature.
 func Public(o outcome.Outcome, reference refkind.Kind, onReference bool) bool {
 	ofTarget := o == outcome.Different || o == outcome.VirtualOnly
 	return !onReference && (ofTarget && reference.IsLive() || o == outcome.Accepted)
 }
 
-// Private returns the lines of a case whose failures are not [Public]. Zero stands for its end.
+// Private returns the line numbers of the steps of a case whose failures are not [Public]. Line 0 stands for the checks at the end of the case.
 func Private(r register.Register, res *verdict.Result, reference refkind.Kind) (lines []int) {
 	if NotPassed(res) || res.Verdict == verdict.Known { // in a mixed cluster, only the register says whose server has failed
 		for _, row := range r.Reference.On(res.Case) {

@@ -11,14 +11,14 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Builds are the watched drivers of a run. Reference is nil if there is none that may be asked.
+// Builds are the drivers of a run, whose failures the register records. Reference is nil if no reference may be run.
 type Builds struct {
 	Reference, Target oracle.Driver
-	// Kind is the kind of the reference, even if that may not be asked.
+	// Kind is the kind of the run's reference, even if Reference is nil.
 	Kind refkind.Kind
 }
 
-// TryRow rules on a row of the register that no engine has brought to trial, such as a crash in a probe or at a server's exit.
+// TryRow rules on a failure in the register that no engine has reported, such as a crash in a probe or at a server's exit.
 func TryRow(ctx context.Context, b Builds, row register.Row, p Policy) Trial {
 	r, want := register.Of(b.Reference, b.Target), row.Signature
 	o := Observation{Place: row.Input.Name, Class: Fatal, Duty: Survive, Seen: Sample{Target: Shown{Failure: want}}}
@@ -55,7 +55,7 @@ func TryRow(ctx context.Context, b Builds, row register.Row, p Policy) Trial {
 	return Try(ctx, in, o, p)
 }
 
-// hasSameFailure reports whether a build has the failure of a row on the same input. If the input is not known, any input counts.
+// hasSameFailure reports whether the build b has had the failure in row on the same input. If the input is not known, any input counts.
 func hasSameFailure(b *register.Build, row register.Row) bool {
 	if row.Input.Name == "" {
 		return !row.Signature.Vague() && b.Has(row.Signature)
@@ -63,8 +63,9 @@ func hasSameFailure(b *register.Build, row register.Row) bool {
 	return slices.ContainsFunc(b.On(row.Input.Name), func(other register.Row) bool { return other.Signature.SamePlace(row.Signature) })
 }
 
-// Counterpart returns the wanted failure if the reference has had it, or else one that the target has not had, which may be the same
-// under another name.
+// Counterpart returns the reference's failure that corresponds to want, a failure of the target. ours and theirs are the failures of the target and of
+// the reference in one rerun. If the reference has failed in the same place, that is want itself. Otherwise it is a failure that only the reference
+// had, which may be the same bug with another signature, or "".
 func Counterpart(want failure.Signature, ours, theirs []failure.Signature) (renamed failure.Signature) {
 	for _, s := range theirs {
 		if s.SamePlace(want) {

@@ -11,9 +11,9 @@ type Ruling string
 
 // The rulings, the most serious first.
 const (
-	Confirmed   Ruling = "new"         // only the target has it, or has it clearly more often
-	Unconfirmed Ruling = "unconfirmed" // it is neither blamed nor excused, and never a pass
-	Rare        Ruling = "rare"        // it reproduces too rarely for the samples to tell the sides apart
+	Confirmed   Ruling = "new"         // only the target shows the observation, or shows it clearly more often
+	Unconfirmed Ruling = "unconfirmed" // the target is neither blamed nor excused; this never counts as a pass
+	Rare        Ruling = "rare"        // the observation reproduces too rarely to tell the sides apart
 	Noise       Ruling = "noise"       // the reference varies in the same way
 	Inherited   Ruling = "inherited"   // both sides fail on the input in the same way
 	Fixed       Ruling = "fixed"       // only the reference fails, or fails clearly more often
@@ -32,17 +32,17 @@ type Policy struct {
 	// Round is the number of reruns before the first ruling, and Limit the maximum in total.
 	Round int `json:"round"`
 	Limit int `json:"limit"`
-	// Thorough gives an authority all its controls even if the target always answers the same.
+	// Thorough runs an authority alone for the full number of controls, even if the target gives the same answer in every rerun.
 	Thorough bool `json:"thorough,omitempty"`
-	// Sights lets a failure pass if it reproduces too rarely to tell two builds apart. It is for a search that runs only on the target, where even
-	// a rare race that both builds have is seen on that side alone.
+	// Sights lets a failure pass if it reproduces too rarely to tell two builds apart. It is meant for a search that runs only on the target, such as
+	// the swarm. There, even a rare race that both builds have is seen on the target alone.
 	Sights bool `json:"sights,omitempty"`
 }
 
 const (
 	// roundSize is how many runs a round usually has: the fewest that distinguish always, mostly and seldom.
 	roundSize = 3
-	// authorityRounds limits the rounds against an authority. Their nine runs leave room for OftenEnough, a majority.
+	// authorityRounds limits the rounds of reruns against an authority. Three rounds are nine runs, of which OftenEnough is a majority.
 	authorityRounds = 3
 	// OftenEnough is the number of reruns that must reproduce a difference from an authority, unless all of them do.
 	OftenEnough = 5
@@ -50,7 +50,7 @@ const (
 	maxControls = 21
 )
 
-// Retrying is the policy that repeats an input until it shows the observation again, at most n times.
+// Retrying is the policy that reruns an input one run at a time, until the observation shows again or n reruns are done.
 func Retrying(n int) Policy { return Policy{Round: 1, Limit: n} }
 
 // InRounds is the policy that gives an input up to three rounds of reruns against an authority.
@@ -67,19 +67,22 @@ type Request struct{ Reruns, Controls int }
 // Tally is a ruling with the counts that it rests on.
 type Tally struct {
 	Ruling Ruling `json:"ruling"`
-	// Rates says how often each of two builds has shown the observation, the first run included.
+	// Rates says how often each of two builds has shown the observation, the first run included: "in 7 of 7 runs of the target, and 0 of 7 of the
+	// reference".
 	Rates string `json:"rates,omitempty"`
-	// Runs counts the reruns, and Hits those in which the accused side showed it.
+	// Runs counts the reruns, and Hits the reruns in which the accused side showed the observation.
 	Runs int `json:"reruns"`
 	Hits int `json:"hits"`
-	// Controls counts the runs of the other side alone, and Shared the runs of any kind in which that side showed it.
+	// Controls counts the runs of the side that is not accused, alone. Shared counts the runs of any kind in which that side showed the observation
+	// too.
 	Controls int `json:"controls,omitempty"`
 	Shared   int `json:"shared,omitempty"`
-	// Noise counts the reference's answers that differ from its first, if they explain the target's. Otherwise it is zero.
+	// Noise counts the answers of the reference that differ from its own first answer. It is zero unless that variation explains the target's answer.
 	Noise int `json:"noise,omitempty"`
-	// OutOfTime is set if the table was closed before the ruling was clear.
+	// OutOfTime is set if sampling ended before the ruling was clear: the time ran out, or another trial settled the matter.
 	OutOfTime bool `json:"out_of_time,omitempty"`
-	// Returned is set if the observation is confirmed because it has shown again after its wait; see [Trial.ForCollection].
+	// Returned is set if an earlier campaign could not confirm the failure, and it is confirmed now because it has shown again. See
+	// [Trial.ForCollection].
 	Returned bool `json:"returned,omitempty"`
 }
 
@@ -102,12 +105,13 @@ func Rule(t Table, p Policy) (tally Tally, more Request) {
 	return tally, more
 }
 
-// Reproduces reports whether hits out of runs are enough to confirm an observation of class c against an authority.
+// Reproduces reports whether hits out of runs confirm an observation of class c against an authority. A failure needs one hit. A [Difference] needs a
+// hit in every run, or [OftenEnough] hits.
 func Reproduces(c Class, hits, runs int) bool {
 	return hits > 0 && (c != Difference || hits == runs || hits >= OftenEnough)
 }
 
-// askAuthority is [Rule] if the reference is right by definition: whatever it shows even once is excused.
+// askAuthority is [Rule] for a reference that is right by definition. The target is excused for whatever that reference shows even once.
 func (t *Table) askAuthority(p Policy) (tally Tally, more Request) {
 	s := t.failureSymptom()
 	tally = Tally{Runs: len(t.Reruns), Hits: s.hits, Controls: len(t.Controls), Shared: s.shared + s.sharedAtFirst}
@@ -161,7 +165,7 @@ func (t *Table) controlsNeeded(tally Tally, p Policy) int {
 	return roundSize
 }
 
-// explainedNoise returns [Tally].Noise for an authority, whose answers must explain the target's in every hit.
+// explainedNoise returns [Tally].Noise for an authority. It is zero unless the authority's own answers explain the target's answer in every hit.
 func (t *Table) explainedNoise() int {
 	all, plain, hits := t.referenceAnswers(true), t.referenceAnswers(false), 0
 	for _, s := range t.all() {
@@ -174,8 +178,8 @@ func (t *Table) explainedNoise() int {
 	return min(hits, 1) * changes(all)
 }
 
-// needsFullRound reports whether single retries must go on after a hit, because the number of controls depends on how reliably the observation
-// reproduces.
+// needsFullRound reports whether a trial that retries one run at a time must complete a round of three, although it has a hit. The number of controls
+// depends on whether the observation reproduces always or only sometimes, and one hit does not show which.
 func (t *Table) needsFullRound(p Policy, tally Tally) bool {
 	return p.Limit > 0 && t.HasControl && tally.Runs < roundSize && tally.Hits > 0 && p.Round == 1
 }

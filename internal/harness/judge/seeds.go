@@ -6,20 +6,21 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
-// This file is the law of the eight seeds. It rules on an answer in which two builds differ in virtual time, where a run repeats exactly and only
-// another seed shows what is chance.
+// This file rules on an answer in which two builds differ in virtual time. A run repeats exactly there, so reruns prove nothing: only other seeds show
+// what is chance. The input therefore runs under eight seeds.
 //
-// If the reference keeps its value from seed to seed, the answer has changed if the target never has that value, and is a race if it sometimes
-// has. If the reference varies, the answer has changed only if the target always differs with a symptom that the reference never shows against
-// itself. A symptom is the way in which two answers differ, such as an error in the place of a string.
+// If the reference gives the same value under every seed, the answer has changed if the target never gives that value, and is a race if the target
+// sometimes does. If the reference varies, the answer has changed only if the target always differs with a symptom that the reference never shows
+// against itself. A symptom is the way in which two answers differ, such as an error in the place of a string.
 //
-// Late in a long episode, most counters vary with the seed, so a wrong count looks like noise. But equal builds agree under each seed. Noise in which
-// the builds always differ in one direction is therefore reduced, and the law is applied to the short input.
+// Late in a long episode, most counters vary with the seed, so a wrong count looks like noise. But equal builds agree under each seed. So if the
+// builds always differ in one direction, the input is reduced first, and these rules are applied to the short input.
 
 // Seeds is the number of seeds, including the input's own, under which a difference is examined.
 const Seeds = 8
 
-// LeaningSeeds is the number of seeds, including the input's own, under which noise must lean to be reduced. That only decides where time is spent.
+// LeaningSeeds is the number of seeds, including the input's own, under which the builds must differ in one direction before apparent noise is
+// reduced. It only decides where time is spent, never a ruling.
 const LeaningSeeds = 4
 
 // Seeded is what the seeds after the input's own have shown so far.
@@ -28,8 +29,8 @@ type Seeded struct {
 	Reference, Builds []noise.Likeness
 }
 
-// Rule returns the ruling on the seeds so far. Further seeds cannot overturn Noise, and cannot lead back to Confirmed. Unconfirmed and Rare leave the
-// difference to a trial, as a race that has come again or has not.
+// Rule returns the ruling on the seeds so far. Noise is final, and once a ruling is not Confirmed, further seeds cannot make it so. Unconfirmed is a
+// race that has shown under another seed, and Rare is one that has not. Both leave the difference to an ordinary trial.
 //
 // If equal builds draw different random numbers, a value that a fair coin decides is confirmed once in 2^14 tries.
 func (s Seeded) Rule() Ruling {

@@ -13,16 +13,17 @@ const (
 	// levelShared is the level for a symptom that the other side shows too. A run has many such places, and most of them are noise.
 	levelShared = 0.0001
 
-	// A difference is given up if it has not reproduced in LoneReruns, or only once in manyReruns. A crash or a broken invariant gets manyReruns
-	// to reproduce. Everything else is sampled until the test decides, up to maxReruns.
+	// A difference is given up if it has not reproduced in LoneReruns reruns, or only once in manyReruns. A crash or a broken invariant gets
+	// manyReruns reruns to reproduce. Everything else is sampled until the test decides, up to maxReruns.
 	LoneReruns = 24
 	manyReruns = 60
 	maxReruns  = 300
 	// laterRound is the size of a round after the first ones: the fewest reruns that can reach levelAlone.
 	laterRound = 6
 
-	// Sampling a shared symptom is costly and mostly finds noise, so it goes on only while the accused side has more than lead times the other's
-	// hits. If it hits in every run, leadIfAlways is enough, because the other's first runs may be unlucky.
+	// A symptom that both sides show is costly to sample, and is mostly noise. So sampling goes on only while the accused side has more than lead
+	// times as many hits as the other side. If the accused side hits in every run, a factor of leadIfAlways is enough, because the other side's first
+	// runs may have been unlucky.
 	lead         = 3
 	leadIfAlways = 1.5
 )
@@ -50,7 +51,7 @@ func (t *Table) compareBuilds(p Policy) (tally Tally, more Request) {
 	return tally, more
 }
 
-// test rules on one symptom, and reports whether more samples could change that.
+// test rules on one symptom, and reports whether more samples could change the ruling.
 func (t *Table) test(s symptom, p Policy) (_ Ruling, open bool) {
 	runs, blame := len(t.Reruns), Confirmed
 	if t.OfReference {
@@ -80,7 +81,7 @@ func (t *Table) test(s symptom, p Policy) (_ Ruling, open bool) {
 	return Unconfirmed, true
 }
 
-// testShared is [Table.test] for a symptom that the other side has too. It goes on only while the accused side is far ahead.
+// testShared rules on a symptom that the other side shows too. It asks for more samples only while the accused side shows the symptom far more often.
 func (t *Table) testShared(s symptom) (_ Ruling, open bool) {
 	excuse := Noise
 	if seen, _ := t.sides(t.Seen); seen.Failure != "" {
@@ -99,8 +100,8 @@ func (t *Table) testShared(s symptom) (_ Ruling, open bool) {
 	return excuse, s.farAhead()
 }
 
-// obstructed reports whether the reference has failed to complete the input in most reruns, so that it may have the failure too. Only a reduction
-// can remove the part that stops it.
+// obstructed reports whether something else has stopped the reference in most reruns, before the end of the input. The reference may then have the
+// failure too, unseen. Only a reduction can remove the part of the input that stops the reference.
 func (t *Table) obstructed() bool {
 	unfinished := 0
 	for _, run := range t.Reruns {
@@ -111,7 +112,8 @@ func (t *Table) obstructed() bool {
 	return !t.Reduced && isMost(unfinished, len(t.Reruns))
 }
 
-// fisher returns the chance that one of two equal sides, with n runs each, gets a or more of their a+b hits.
+// fisher returns the p-value of Fisher's exact test, one-sided: the chance that, of two equal sides with n runs each, a given one gets a or more of
+// their a+b hits.
 func fisher(a, b, n int) (p float64) {
 	logFactorial := func(k int) float64 {
 		v, _ := math.Lgamma(float64(k + 1))
@@ -124,7 +126,7 @@ func fisher(a, b, n int) (p float64) {
 	return p
 }
 
-// rates counts, for each side, only the runs that could have shown the symptom.
+// rates returns the text for [Tally].Rates. For each side, it counts only the runs that got far enough to show the symptom.
 func (t *Table) rates(s symptom) string {
 	hits, runs := [2]int{s.hits + 1, s.shared + s.sharedAtFirst}, [2]int{s.of + 1, s.of + 1}
 	target, reference := 0, 1

@@ -8,7 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// A busy machine can hold up one process for a moment, and it slows both sides alike.
+// A busy machine can hold up one process for a moment, and it slows both sides alike. So the target is to blame only if it takes longestStall more
+// than the reference, and also slowFactor times as long.
 const (
 	longestStall = 2 * time.Second
 	slowFactor   = 3
@@ -38,7 +39,7 @@ func (c *Case) onlyLate(st *verdict.Step) bool {
 	return st.Faulty() || c.Awaits != nil && c.Awaits(st.Line)
 }
 
-// slowerThanReference reports whether a live reference shows that the machine was not what held the target up.
+// slowerThanReference reports whether the target took much longer for a step than a live reference, so that a busy machine does not explain the delay.
 func slowerThanReference(st *verdict.Step) bool {
 	return st.Oracle != nil && Slow(st.Target.Duration, st.Oracle.Duration)
 }
@@ -48,7 +49,7 @@ func (c *Case) sendsCommand(st *verdict.Step) bool {
 	return c.Sends != nil && c.Sends(st.Line)
 }
 
-// Solo is how a run of one side alone has ended. It is zero if the run has failed in another way.
+// Solo says how a run of one side alone has ended. It is zero if the run was neither complete nor starved.
 type Solo struct {
 	Complete bool
 	// Starved is set if the run was given up for lack of processor time.

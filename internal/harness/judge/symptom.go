@@ -11,12 +11,12 @@ import (
 
 // symptom counts the runs that show one trait of an observation: the failure, a wrong field, or one value of a field that varies.
 type symptom struct {
-	// hits counts the further runs of the accused side that show it, and shared those of the other side. The field of is the number of such runs
-	// per side.
+	// hits counts the reruns in which the accused side shows the symptom, and shared the runs in which the other side does. The field named of is the
+	// number of reruns per side.
 	hits, shared, of int
-	// sharedAtFirst is 1 if the other side showed it in the first run too.
+	// sharedAtFirst is 1 if the other side showed the symptom in the first run too, and otherwise 0.
 	sharedAtFirst int
-	// noise is [Tally].Noise.
+	// noise counts the answers of the reference that differ from its first, as in [Tally].Noise.
 	noise int
 	// corrupts is set if the input corrupts memory and the builds show that in different ways, whose rates cannot be compared.
 	corrupts bool
@@ -68,7 +68,8 @@ func (t *Table) failureSymptom() symptom {
 	return s
 }
 
-// same reports whether a side shows the observed failure. It relies on the step more than on the signature, which varies between builds.
+// same reports whether got is the same failure as seen. Signatures vary between builds, so on a reduced input two crashes at the same step can count
+// as the same even with different signatures.
 func (t *Table) same(seen, got Shown) bool {
 	if got.Failure == seen.Failure {
 		return seen.Failure != ""
@@ -85,8 +86,8 @@ func (t *Table) hasOtherStack(seen, other failure.Signature) bool {
 	return t.ByStack && seen.HasStack() && other.HasStack() && !seen.SamePlace(other)
 }
 
-// corruptsBoth reports whether two failures may come from the same corrupt memory. Unless the input is reduced, another part of it could
-// be what breaks the other side.
+// corruptsBoth reports whether seen and other, the failures of the two sides, may come from the same corrupt memory. irregular says that seen does not
+// show in every rerun. More pairs qualify if the input is reduced, because no other part of the input can then be what breaks the other side.
 func (t *Table) corruptsBoth(seen, other failure.Signature, irregular bool) bool {
 	switch {
 	case seen == "" || other == "" || t.hasOtherStack(seen, other):
@@ -99,7 +100,7 @@ func (t *Table) corruptsBoth(seen, other failure.Signature, irregular bool) bool
 	return t.Reduced && other.MayCause(seen)
 }
 
-// wrongFields has a symptom for each place in which an answer of the target differs, apart from those in which the reference varies.
+// wrongFields returns a symptom for each field in which an answer of the target differs, except for the fields in which the reference itself varies.
 func (t *Table) wrongFields(runs []Sample, reference [][]string) (out []symptom) {
 	hits, hide := map[string]int{}, noise.Learn(reference)
 	for _, run := range runs {
@@ -119,8 +120,8 @@ func (t *Table) wrongFields(runs []Sample, reference [][]string) (out []symptom)
 	return out
 }
 
-// frequentValues returns the symptoms of an answer that is within the reference's noise, but that the target may give far more often. They are
-// that answer, each of its lines that the reference does not always have, and the absence of each line that the reference mostly has.
+// frequentValues returns the symptoms of an answer that the reference may give too, but that the target may give far more often. The symptoms are the
+// whole answer, each of its lines that the reference does not always have, and the absence of each line that the reference mostly has.
 func frequentValues(runs []Sample, reference [][]string) (out []symptom) {
 	traits := func(answer []string) map[string]int {
 		set := map[string]int{"\n" + strings.Join(answer, "\n"): 1}

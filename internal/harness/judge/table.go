@@ -21,14 +21,16 @@ const (
 	Fatal      Class = "fatal"      // a crash, a hang or a sanitizer's report
 )
 
-// Shown is what one side showed in one run. It is zero if the side did not run, did not get to the answer, or did not fail.
+// Shown is what one side showed in one run: an answer or a failure. It is zero if the side showed neither, for example because it did not get to the
+// step.
 type Shown struct {
-	// Answer has the lines of an answer. With a failure, it says how far the side got within the step, if that is known.
+	// Answer has the lines of the side's answer. Beside a Failure, they are the part that arrived before the failure, if that is known.
 	Answer  []string          `json:"answer,omitzero"`
 	Failure failure.Signature `json:"failure,omitempty"`
 	// Step is where the failure occurred. Later steps have larger numbers.
 	Step int `json:"step,omitempty"`
-	// Unfinished is set if the side was not given the input, or if something else has ended its run. The run is then no evidence that it survives.
+	// Unfinished is set if the side was not given the input, or if something else ended its run early. Such a run is no evidence that the side
+	// survives the input.
 	Unfinished bool `json:"unfinished,omitempty"`
 }
 
@@ -38,7 +40,8 @@ type Sample struct {
 	Target    Shown `json:"target"`
 	// Hit is set if the engine's own comparison, with its masks and its baseline, finds the observation in this run.
 	Hit bool `json:"hit,omitempty"`
-	// Shifted is set if the reference was delayed or set up in another way. Its answer then excuses only the very same answer.
+	// Shifted is set if the reference was delayed or set up in another way for this run. No mask is learned from such an answer: it excuses the target
+	// only for exactly the same answer.
 	Shifted bool `json:"shifted,omitempty"`
 }
 
@@ -47,38 +50,40 @@ type Observation struct {
 	// Place names the step, the field or the check, for the reader of a table.
 	Place string `json:"place"`
 	Class Class  `json:"class"`
-	// Seen is the run that showed it. If that has neither answers nor a failure, only [Sample].Hit is counted.
+	// Seen is the run that first showed the observation. If Seen has neither answers nor a failure, the judge only counts [Sample].Hit in the reruns.
 	Seen Sample `json:"seen"`
 	// OfReference is set if the reference is the accused side.
 	OfReference bool `json:"of_reference,omitempty"`
-	// Exact is set if a mask says how far the answer may vary, so that no variation of the reference excuses more.
+	// Exact is set if a mask already says how far the answer may vary. The target is then excused only for an answer that the reference has given too.
 	Exact bool `json:"exact,omitempty"`
 	// Number is set if each answer is the value of a counter.
 	Number bool `json:"number,omitempty"`
-	// MustReturn is set if the other side does not matter unless the observation reproduces, as with a timeout.
+	// MustReturn is set if the observation has to reproduce before the other side's runs can excuse it. A timeout is an example: a busy machine causes
+	// one on either side.
 	MustReturn bool `json:"must_return,omitempty"`
 	// Reduced is set if the input is minimal. Two crashes at the same step then count as one failure, even with different stacks.
 	Reduced bool `json:"reduced,omitempty"`
-	// ByStack is set if a stack that the other side lacks is never its failure, because a collection of bugs reports each stack once.
+	// ByStack is set if two crashes with different stacks never count as the same failure. A campaign with --bugs needs that, because it reports each
+	// stack once.
 	ByStack bool `json:"by_stack,omitempty"`
 	// Fuzzed is set if the input may corrupt memory, which shows differently in each run and each build.
 	Fuzzed bool `json:"fuzzed,omitempty"`
 	// Racy is set if the input does not fix the timing, so that each side may hit the same race on another input.
 	Racy bool `json:"racy,omitempty"`
-	// Listed is set if the table of bugs says that this very build of the reference has the failure.
+	// Listed is set if the table of known bugs says that this very build of the reference has the failure.
 	Listed bool `json:"listed,omitempty"`
 	// Duty says what the failure counts as if the reference has it too.
 	Duty Duty `json:"duty,omitempty"`
-	// Waited has the reruns of an input that an earlier campaign has left unconfirmed, up to the one that has shown the failure again.
+	// Waited counts the reruns of an input that an earlier campaign left unconfirmed, up to the rerun that showed the failure again.
 	Waited register.Counts `json:"waited,omitzero"`
 }
 
 // Table is an observation with all its samples.
 type Table struct {
 	Observation
-	// Pooled is what the register says about a failure of the target.
+	// Pooled has the counts that other trials of the same failure of the target have left in the register.
 	register.Pooled
-	// Reruns are runs of both sides, and Controls of the side that is not accused. Only an input with HasControl gets the latter.
+	// Reruns are runs of both sides. Controls are runs of the side that is not accused, alone. HasControl says whether the input can run that way.
 	Reruns     []Sample `json:"reruns"`
 	Controls   []Sample `json:"controls,omitempty"`
 	HasControl bool     `json:"has_control,omitempty"`
@@ -88,7 +93,7 @@ type Table struct {
 
 func (t *Table) all() []Sample { return slices.Concat([]Sample{t.Seen}, t.Reruns, t.Controls) }
 
-// sides returns the accused side of a sample first.
+// sides returns what the accused side and the other side showed in a sample.
 func (t *Table) sides(s Sample) (accused, other Shown) {
 	if t.OfReference {
 		return s.Reference, s.Target
@@ -123,7 +128,7 @@ func (t Trial) OfOtherSide() (first failure.Signature) {
 // maxSaved is the size in bytes of the largest table that is saved. A larger one keeps only its place and counts.
 const maxSaved = 1 << 20
 
-// Saved returns the trial as evidence. It is empty if nothing was run for it.
+// Saved returns the trial as a line for samples.jsonl. It returns nil if the trial had neither a rerun nor a control.
 func (t Trial) Saved() outcome.Trials {
 	if t.Runs+t.Controls == 0 {
 		return nil

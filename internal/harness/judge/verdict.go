@@ -9,7 +9,8 @@ import (
 
 // This file sets the verdicts that need no trial.
 
-// Settle gives a result of two builds the verdict of its worst step. A case that is not run keeps its own.
+// Settle sets a result's verdict to that of its worst step: fail, then oracle-fault, unknown and known. A case that fails because it could not run
+// keeps its verdict.
 func Settle(res *verdict.Result) {
 	if res.FailsAsNotRun() {
 		return
@@ -32,13 +33,13 @@ func Settle(res *verdict.Result) {
 	}
 }
 
-// Accepted reports whether there are causes and each is known.
+// Accepted reports whether there is at least one cause, and a baseline or a flag accepts every one.
 func Accepted(causes []verdict.Cause) bool {
 	return len(causes) > 0 && !slices.ContainsFunc(causes, func(c verdict.Cause) bool { return c.Known == "" })
 }
 
-// Conclude sets the verdict of a result that no case has produced, such as a finding. It has at most one step, whose outcome decides. Without a
-// step, it passes only if its end was compared.
+// Conclude sets the verdict of a result that no case has produced, such as a fuzzer's finding. Such a result has at most one step, and the outcome of
+// that step decides. A result without a step passes only if its final state was compared and was equal.
 func Conclude(res *verdict.Result, p outcome.Policy) {
 	switch {
 	case len(res.Steps) > 0:
@@ -65,17 +66,19 @@ func verdictOf(o outcome.Outcome, p outcome.Policy) verdict.Verdict {
 	return verdict.Unknown
 }
 
-// Skip rules on a case that is not run. Its causes say what the target lacks.
+// Skip marks a case as skipped. why is the sentence for people, and reason the outcome of the steps that did not run. The result keeps its causes,
+// which say what the target lacks.
 func Skip(res *verdict.Result, why string, reason outcome.Outcome) {
 	res.Verdict, res.Cause, res.Unreached = verdict.Skip, why, reason
 }
 
-// Dismiss turns a failure that should not have been run into a skip, and drops its causes.
+// Dismiss turns a failed result into a skip, and drops its causes. It is for an input that should not have run, for example because a baseline skips
+// it.
 func Dismiss(res *verdict.Result, why string) {
 	res.Verdict, res.Cause, res.Reason, res.Causes = verdict.Skip, why, "", nil
 }
 
-// AcceptKnown lets a failed case pass as known if the lookup has a reason for it.
+// AcceptKnown changes the verdict of a failed case to known if lookup returns a reason to accept the case.
 func AcceptKnown(res *verdict.Result, lookup func() (why string, ok bool)) {
 	if res.Verdict != verdict.Fail {
 		return
@@ -88,14 +91,14 @@ func AcceptKnown(res *verdict.Result, lookup func() (why string, ok bool)) {
 // Discard makes a result inconclusive, because the harness itself may have caused the difference in its final state.
 func Discard(res *verdict.Result) { res.Verdict, res.End = verdict.Unknown, outcome.Harness }
 
-// CutShort rules on a run of two builds that was stopped. It drops the last step, which may look like anything.
+// CutShort rules on a run of two builds that was interrupted. It drops the last step, whose answers may come from the interruption.
 func CutShort(res *verdict.Result) {
 	res.Steps = res.Steps[:max(0, len(res.Steps)-1)]
 	res.NotRun, res.Unreached, res.Verdict = false, outcome.Stopped, verdict.Pass
 	Settle(res)
 }
 
-// Isolate returns a copy of a result that ends with the step at an index, and fails for that step alone.
+// Isolate returns a copy of res that ends with the step at the given index, and in which only that step fails.
 func Isolate(res *verdict.Result, at int) *verdict.Result {
 	out := *res
 	out.Steps, out.Singles, out.Verdict = slices.Clone(res.Steps[:at+1]), nil, verdict.Fail
@@ -110,8 +113,9 @@ func Isolate(res *verdict.Result, at int) *verdict.Result {
 	return &out
 }
 
-// WithLater returns a failed result with the steps and causes of a run that went on. It leaves out the steps that could not run or that
-// the judge has excused. It returns first if whole does not show all that first does.
+// WithLater adds later differences to the result of a failed case. first ended at its first difference, and whole is a second run that went on past
+// it. Steps of whole that could not run, or that the judge has excused, are left out. If whole does not show every cause of first, WithLater returns
+// first unchanged.
 func WithLater(first, whole *verdict.Result) *verdict.Result {
 	out := *first
 	out.Steps, out.Causes, out.Sides = nil, nil, whole.Sides
