@@ -21,8 +21,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// This file begins the triage of a case. Only a run says which causes it has. Each is named (case_name.go) and becomes the failure of an input
-// (case_input.go), which is confirmed (case_confirm.go), reduced (case_reduce.go) and saved (case_save.go).
+// This file begins the triage of a case. Only running the case shows which causes it has. Each cause gets a name (case_name.go) and becomes a failure
+// with an input (case_input.go), which is then confirmed (case_confirm.go), reduced (case_reduce.go) and saved (case_save.go).
 
 // finding is one cause of a case that is being triaged.
 type finding struct {
@@ -36,24 +36,25 @@ type finding struct {
 	rates     string // of the last trial of two builds
 	trials    outcome.Trials
 	alone     bool // the cause was seen on the oracle alone
-	// end is [runOptions].end in its latest trial.
+	// end says whether the finding's latest trial also ran the checks after the last step.
 	end bool
 	// runCauses are all causes of the run that first showed this one.
 	runCauses []named
-	// ruled is [Group.Ruling], and survival says how the other side handled the case.
+	// ruled becomes [Group.Ruling], such as inherited. survival says what the other side did with the same case, such as "lives".
 	ruled    outcome.Outcome
 	survival string
-	// onReference is how the reference has failed on the case instead, if it has.
+	// onReference is the signature of the reference's failure on the same case, if the reference has failed in another way than the target.
 	onReference failure.Signature
-	// If the case also crashes the reference or corrupts its memory, minimal says that it is fully reduced, and ambiguous that it is not.
+	// These two are for a case on which both builds fail, with different signatures. minimal is set if the case is fully reduced, so that both
+	// failures must come from the same input. ambiguous is set if it is not.
 	minimal, ambiguous bool
 	// once is set if the cause needs no confirmation, because it cannot fail the campaign.
 	once bool
-	// remembered is set if the [Memory] has ruled on it.
+	// remembered is set if the [Memory] of an earlier campaign says that the reference has this failure too.
 	remembered bool
-	// alwaysReduce is set if it is to be reduced even if the reference has it too.
+	// alwaysReduce is set if the finding is to be reduced even if the reference has it too, as for slotdiff reduce.
 	alwaysReduce bool
-	// open is the bug that it belongs to, if that was known before its trial.
+	// open is the stored bug that the finding belongs to, if that was clear before any trial.
 	open *tracker.Bug
 }
 
@@ -100,12 +101,13 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	return first, nil
 }
 
-// standsFor reports whether a cause that a candidate's case shows may take the place of what the engine saw. A difference does not stand for a crash
-// or a missing reply, and a difference that the baseline accepts does not stand for any other difference.
+// standsFor reports whether n, a cause that a run of the candidate's case shows, may be filed in place of what the engine saw. If not, the engine's
+// observation is filed too. A different answer does not stand for a crash or a missing reply, and a difference that the baseline accepts does not
+// stand for any other difference.
 func (t *Triage) standsFor(n named, c Candidate) bool {
 	engineSawFailure := c.Kind == TargetCrash || c.Kind == TargetHang || c.Report != "" || c.Late
 	switch {
-	case c.Asked != nil && n.Kind != c.Kind: // that may be inherited
+	case c.Asked != nil && n.Kind != c.Kind: // the failure that the engine saw may be inherited, and this one not
 		return false
 	case c.Result != nil || n.fault != nil:
 		return true
@@ -115,7 +117,8 @@ func (t *Triage) standsFor(n named, c Candidate) bool {
 	return reasonToAccept(t.opts.Baseline, n.parts) == "" || slices.ContainsFunc(n.parts, func(p verdict.Cause) bool { return strings.HasPrefix(p.Key, c.Key) })
 }
 
-// reproduce runs a case until it fails, at most as often as its plan says. If no run fails, missed is their trial. res is nil if ctx ended first.
+// reproduce runs a candidate's case until it fails, at most as often as its plan says. alone is set if the failing run had only the reference. If no
+// run fails, missed is the trial of those runs. res is nil if ctx ended first.
 func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candidate) (
 	res *verdict.Result, causes []named, alone bool, missed judge.Trial,
 ) {
@@ -156,7 +159,7 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 	return res, nil, false, missed
 }
 
-// addFinding returns the group of a finding.
+// addFinding confirms, reduces and files a finding, and returns its group.
 func (t *Triage) addFinding(ctx context.Context, f *finding) (*Group, error) {
 	j := t.newJob(ctx, subject.Format{}, f.candidate)
 	g := j.triage(ctx, caseInput{t, f}.failure())
@@ -190,7 +193,8 @@ func (j caseRules) prove(ctx context.Context, seen *subject.Failure) proof {
 	return j.proofOf(f)
 }
 
-// isSettled notes what the other side does with a finding, and reports whether that finding cannot fail the campaign.
+// isSettled reports whether a finding needs no confirmation, because it cannot fail the campaign: for example, it is accepted, inherited or an open
+// bug. On the way, it notes in f what the other side does with the same case.
 func (j caseRules) isSettled(ctx context.Context, f *finding) bool {
 	f.remembered = j.recalls(j.digestOf(f), f.candidate.Seed)
 	if f.cause.Kind.OfOracle() {

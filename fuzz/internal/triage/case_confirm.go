@@ -51,9 +51,9 @@ func (t *Triage) try(ctx context.Context, f *finding, in judge.Input, o judge.Ob
 	return trial
 }
 
-// confirmCase lets the judge try a finding's case. It returns the finding with the tally, and with the result of a run that reproduced it.
-// A difference must be in the last step. seen says that f.result is of this very case. Otherwise the question is only whether the case
-// reproduces what has been ruled on already.
+// confirmCase has the judge try a finding's case. It returns the finding with the tally, and with the result of a run that reproduced it. A difference
+// counts only in the case's last step. end also runs the checks after that step. seen says that f.result comes from this very case. If seen is false,
+// the finding has been ruled on already, and the question is only whether this case, such as a reduced one, still reproduces it.
 func (t *Triage) confirmCase(ctx context.Context, f finding, end, seen bool) finding {
 	f.end = end
 	c := &caseSampler{caseInput: caseInput{t, &f}, asks: seen && t.asksReference(&f)}
@@ -100,10 +100,11 @@ type caseSampler struct {
 	plan confirm.Plan
 	// asks is set if the question is whether the reference has the target's failure. A sample then has failures instead of answers.
 	asks bool
-	// failsTogether is set once the reference has had the failure in a run of both sides, and soloRuns counts its extra runs until then.
+	// failsTogether is set once the reference has had the failure in a run of both sides. Until then, the reference also gets runs of its own, which
+	// soloRuns counts.
 	failsTogether atomic.Bool
 	soloRuns      atomic.Int32
-	// lastHit is the finding in the latest run that has reproduced it.
+	// lastHit is the finding as the latest run that reproduced it has shown it.
 	lastHit atomic.Pointer[finding]
 }
 
@@ -126,8 +127,9 @@ func (s *caseSampler) sample(ctx context.Context, r subject.Request) (target, re
 	return target, reference
 }
 
-// needsSoloRun reports whether a rerun of two builds also runs on the reference alone. The reference may have been stopped with the target, before
-// its own failure could show. Once its failure has appeared in a run of both, a second chance in each rerun would only inflate its rate.
+// needsSoloRun reports whether a rerun of two builds must also run the reference alone. The target's failure ends the run for both sides, perhaps
+// before the reference's own failure could show. Once the reference has failed in a run of both sides, a second chance in each rerun would only
+// inflate its rate.
 func (s *caseSampler) needsSoloRun(target, reference subject.Run) bool {
 	stoppedEarly := shownIn(target).Failure != "" && !s.failsTogether.Load()
 	return shownIn(reference).Failure == "" && (s.finding.reduced.Header.TargetOnly || stoppedEarly)
@@ -149,7 +151,7 @@ func (t *Triage) failureOf(f *finding) judge.Observation {
 	}
 }
 
-// noteReference records how, in a trial, the reference handled the input on which the target failed.
+// noteReference copies from a trial to the finding what the reference did with the input on which the target failed.
 func (f *finding) noteReference(trial judge.Trial) {
 	if f.ruled, f.survival = trial.Outcome(), ""; f.ruled == "" {
 		f.onReference = trial.OfOtherSide()
@@ -190,8 +192,8 @@ func failureAmong(causes []named, ofOracle bool) named {
 	return named{}
 }
 
-// asRun returns a failure in a run of c as a run of input, whose steps are a prefix of c's. It numbers the steps, and attributes a later failure
-// to the last.
+// asRun returns the failure n, which came in a run of the case c, as a run of input. The steps of input are a prefix of those of c. The failure gets
+// the number of its step, or that of input's last step if it came later.
 func (n named) asRun(c, input *scenario.Case) subject.Run {
 	if n.signature == "" {
 		return subject.Run{}
@@ -203,20 +205,20 @@ func (n named) asRun(c, input *scenario.Case) subject.Run {
 	return subject.Run{Failures: []*subject.Failure{{Signature: n.signature, Step: step}}}
 }
 
-// asksReference reports whether a finding is a failure of the target about which the reference has yet to be asked. An engine does not repeat a hang,
-// so it cannot know whether its few runs on the reference were enough.
+// asksReference reports whether a finding is a failure of the target whose input still has to be tried on the reference. That is needless if the
+// engine has done so, except for a hang: an engine does not repeat a hang, so it cannot know whether its few runs on the reference were enough.
 func (t *Triage) asksReference(f *finding) bool {
 	asked := f.candidate.Asked != nil && !f.candidate.onBoth() && f.cause.Kind == f.candidate.Kind && f.cause.Kind != TargetHang
 	ofTarget := f.cause.fault != nil && !f.cause.Kind.OfOracle()
 	return ofTarget && !asked && !f.alwaysReduce && CanAsk(t.opts.Oracle, t.opts.Target)
 }
 
-// crashTime is how long after an input a server may still crash from it: its timers run twice.
+// crashTime is how long after an input a server may still crash from that input. It lets the server's timers run twice.
 const crashTime = 250 * time.Millisecond
 
-// onReference runs the case of a finding on the reference alone, for the nth time. Every second run waits for a late crash, or for a
-// last packet that the checks have overtaken. The others are exactly what the target got, because even one more connection changes
-// what a freed block of memory holds.
+// onReference runs the case of a finding on the reference alone, for the nth time. Every second run pauses at the end, to catch a late crash, or the
+// effect of a last packet that the final checks would overtake. The other runs send exactly what the target got, because even one more connection
+// changes what a freed block of memory holds.
 func (t *Triage) onReference(ctx context.Context, f *finding, n int) subject.Run {
 	c, opts := f.reduced, f.runOptions(true)
 	opts.alone, opts.asTarget = true, n%2 == 0 && c.Header.TargetOnly
@@ -227,8 +229,8 @@ func (t *Triage) onReference(ctx context.Context, f *finding, n int) subject.Run
 	return failureAmong(causes, !opts.asTarget).asRun(c, f.reduced)
 }
 
-// askTarget rules on a failure of the reference. The target runs the complete case alone, so that an old failure hides no new one. If it
-// fails in another way, that is a finding of its own.
+// askTarget rules on a failure of the reference. The target runs the complete case alone, so that the reference's old failure cannot hide a new one of
+// the target. If the target fails in another way, that is filed as a finding of its own.
 func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	if f.cause.busy {
 		return nil
@@ -281,7 +283,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	return err
 }
 
-// reached reports whether a run got as far as a step of another run of its case.
+// reached reports whether the run res got as far as step, which comes from another run of the same case.
 func reached(res *verdict.Result, step *verdict.Step) bool {
 	return slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return st.Line == step.Line })
 }
@@ -303,8 +305,8 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 	return nil
 }
 
-// hasOccurred reports whether the target is known to have had a failure. No driver notices a hang, so the register may lack one that an
-// engine has reported.
+// hasOccurred reports whether the target is known to have had the finding's failure. The register has every crash, but no driver notices a hang, so
+// for a hang the engine's report counts.
 func (t *Triage) hasOccurred(f *finding) bool {
 	return t.register.Target.Has(f.cause.signature) || f.cause.Kind == TargetHang && !f.candidate.Late
 }

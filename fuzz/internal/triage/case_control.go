@@ -16,12 +16,12 @@ import (
 // pauses are the delays by which controls imitate a server that was held up: a cron tick, a second, and a master's start-up delay.
 var pauses = []time.Duration{150 * time.Millisecond, 1100 * time.Millisecond, 2100 * time.Millisecond}
 
-// passingState is how long the oracle must stay in a state for a server to be blamed for never showing it.
+// passingState is how long the reference must stay in a state before the target is blamed for never showing that state. A shorter one is easy to miss.
 const passingState = 300 * time.Millisecond
 
-// control runs the case without the target, and returns the oracle's answer to the last step. Some controls give the oracle the handicaps
-// that the target had: real nodes in place of puppets, a read of a transient state a moment later, and delays. A delay of the harness lets the
-// oracle's timers run ahead, and shorter holds leave them behind.
+// control runs the case on the reference alone, for the nth time, and returns the reference's answer to the last step. Some of these runs give the
+// reference the handicaps that the target may have had: real nodes in place of puppets, a read of a transient state a moment later, or other timing. A
+// pause lets the reference's timers run ahead, and shorter holds leave them behind.
 func (in caseInput) control(ctx context.Context, n int, unstable bool) subject.Run {
 	t, f := in.triage, in.finding
 	cfg := runner.Config{Oracle: t.opts.Oracle, Probed: t.ofBuilds(), Seed: f.candidate.runSeed(), Mode: mode, Explore: true, SkipEnd: true}

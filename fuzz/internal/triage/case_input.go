@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
-// caseInput is the case of a finding as a [subject.Input], and the finding as its [subject.Evidence].
+// caseInput adapts a finding to package subject: its case is the [subject.Input], and the finding itself is the [subject.Evidence].
 type caseInput struct {
 	triage  *Triage
 	finding *finding
@@ -32,7 +32,7 @@ func (in caseInput) Name() string {
 	return digestOfSteps(in.finding.reduced, in.finding.candidate.runSeed(), in.finding.end)
 }
 
-// Text has the reference's answers.
+// Text returns the case as a file, with the reference's answers as its expected blocks.
 func (in caseInput) Text() []byte {
 	answered, _ := record(in.finding.reduced, in.finding.result, in.triage.opts.Oracle) // filesOf reports an error
 	return scenario.Format(cmp.Or(answered, in.finding.reduced))
@@ -55,7 +55,7 @@ func (in caseInput) Describe(subject.Proof) subject.Description {
 	return subject.Description{Symptom: symptom, Text: in.Text(), Page: pageOf(in.finding), Trigger: trigger}
 }
 
-// Files returns what the engine has seen.
+// Files returns the evidence from before the reduction: the original case, and the transcript and the log that the engine saw.
 func (in caseInput) Files(context.Context, subject.Proof) []evidence.File {
 	f := in.finding
 	files := []evidence.File{{Name: "original" + scenario.Ext, Data: scenario.Format(f.original)}}
@@ -91,7 +91,7 @@ func (in caseInput) rerun(ctx context.Context) (target, reference subject.Run) {
 	target, reference = in.answers(res)
 	target.Failures = failureAmong(causes, false).asRun(f.reduced, f.reduced).Failures
 	reference.Failures = failureAmong(causes, true).asRun(f.reduced, f.reduced).Failures
-	// The same cause at an earlier step is another observation. It is what a race looks like.
+	// The same cause at an earlier step does not count as a hit, because that is what a race looks like.
 	if i := f.shownBy(causes); i >= 0 && (f.cause.Kind != Divergence || deciding(res).Line == lastStep(f.reduced).Line) {
 		hit := *f
 		hit.result, hit.cause = res, causes[i]

@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
-// named is a cause under the name that its finding gets.
+// named is a cause together with the name that its finding gets, and with how the server failed.
 type named struct {
 	cause.Cause
 	// general names the step as a whole, by the first line in which the answers differ.
@@ -26,14 +26,15 @@ type named struct {
 	fault *verdict.Fault
 	// signature is empty for a difference.
 	signature failure.Signature
-	// step is [judge.Shown].Step, or zero if it is not known.
+	// step is the line of the step that shows the cause, as in [judge.Shown].Step. It is zero if that is not known.
 	step int
-	// busy is set if it is a timeout, and the other side was slow as well.
+	// busy is set if the cause is a timeout and the other side was slow too, so that a busy machine may be to blame.
 	busy bool
 }
 
-// name returns the named causes in a result. With a baseline, a difference is named by the first of its parts that the baseline does not accept, so
-// that accepting the slot of a redirect does not hide its port, and a wrong slot is one finding for all commands.
+// name returns the named causes in a result. An answer can differ in several parts, such as the slot and the port of a redirect. With a baseline, the
+// difference is named by the first part that the baseline does not accept. So accepting the slot does not hide a wrong port, and a wrong slot is one
+// finding for all commands.
 func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []named) {
 	if Masked(c, res) {
 		return nil
@@ -62,7 +63,7 @@ func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []na
 	return out
 }
 
-// setFault notes how a server has failed. side has its log, unless it is nil.
+// setFault notes how a server has failed, and derives the signature from f and the server's log in side. side may be nil.
 func (n *named) setFault(f *verdict.Fault, side *verdict.Side) {
 	var log string
 	if f != nil && side != nil {
@@ -78,11 +79,11 @@ func deciding(res *verdict.Result) *verdict.Step {
 	})]
 }
 
-// afterWord separates the core of a key from its trigger.
+// afterWord separates the two halves of a cause's key: what went wrong, and the input that triggers it.
 const afterWord = " after "
 
-// Judge returns the key of the first cause that a result shows, and whether the baseline accepts all that it shows. The key is empty if the
-// result shows nothing. b may be nil.
+// Judge returns the key of the first cause that a result shows, and whether the baseline accepts everything that the result shows. The key is empty if
+// the result has no cause. b may be nil.
 func Judge(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (key string, accepted bool) {
 	causes := name(b, c, res)
 	if causes == nil {

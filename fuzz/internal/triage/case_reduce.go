@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// reduce confirms and reduces a finding that is not to be filed.
+// reduce confirms and reduces a finding without filing it.
 func (t *Triage) reduce(ctx context.Context, f *finding) *finding {
 	r := t.newJob(ctx, subject.Format{}, f.candidate).rules
 	return findingOf(r.reduceIfWorthIt(ctx, r.prove(ctx, caseInput{t, f}.failure())).failure)
@@ -35,14 +35,15 @@ func (j caseRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 	return p
 }
 
-// reduceCase leaves the budget to [caseInput.Shrink], so that each round has its own.
+// reduceCase reduces a case until triage stops reducing. It sets no time budget, because [caseInput.Shrink] gives each round its own.
 func (j caseRules) reduceCase(ctx context.Context, p proof) proof {
 	limit, release := until(ctx, j.reducing)
 	defer release()
 	return j.reduceFailure(ctx, limit, p)
 }
 
-// Shrink implements [subject.Evidence]. Until its trial, the smaller case has the result of the larger one. Other crashes are left to the register.
+// Shrink implements [subject.Evidence]. The smaller case keeps the result of the larger one until it has had its own trial. Other crashes that come up
+// during the reduction are not reported here, because the register records them.
 func (in caseInput) Shrink(ctx context.Context, p subject.Proof, _ func(*subject.Failure)) (stages []*subject.Failure, tries int, _ error) {
 	t, small := in.triage, *in.finding
 	took, runs, opts := waitsOf(small.result), 1, t.reduceOptions()
@@ -101,8 +102,9 @@ func (j caseRules) confirmSmaller(ctx context.Context, old *proof, smaller *subj
 	return p, true
 }
 
-// compareByInput is for an input on which two builds fail under different names. A function may have been renamed, and the layout of each
-// build decides how corrupt memory shows. Unless the input is minimal, another part of it could be what breaks the reference.
+// compareByInput handles an input on which both builds fail, but with different signatures. That can still be one bug: a function may have been
+// renamed, and the memory layout of each build decides how corruption shows. If the input is minimal, it is tried again, and the two failures may
+// count as the same. Otherwise the finding is marked as ambiguous, because another part of the input could be what breaks the reference.
 func (t *Triage) compareByInput(ctx context.Context, f *finding, minimal bool) {
 	ours, theirs := f.cause.signature, f.onReference
 	notTargetsOwn := ours == "" || f.cause.Kind.OfOracle() || f.ruled.IsInherited()
@@ -127,7 +129,8 @@ func (f *finding) part() (*scenario.Case, error) {
 	return prepare(c, f.original.Header.Source)
 }
 
-// together switches a finding from the oracle alone to both sides, as a replay would run the case, if the cause shows there too.
+// together switches a finding that was seen on the reference alone to runs of both sides, if the cause shows there too. A replay runs both sides, so
+// the saved case should fail that way.
 func (t *Triage) together(ctx context.Context, f *finding, end bool) {
 	if f.alone && ctx.Err() == nil {
 		_, causes := t.run(ctx, f.reduced, runOptions{seed: f.candidate.runSeed(), end: end})

@@ -66,8 +66,8 @@ func (t caseReplayer) Show(ctx context.Context, b *tracker.Bug, attempt int) (fa
 	return failures, complete
 }
 
-// show runs the case of a bug, and returns each fault of the target as a finding and as a bug. With asSaved, the answers that were saved
-// with the case take the place of the reference's.
+// show runs the case of a stored bug, and returns each failure or difference of the target twice: as a finding and as a bug. With asSaved, the target
+// is compared with the answers that were saved with the case, not with the live reference.
 func (t caseReplayer) show(ctx context.Context, b *tracker.Bug, asSaved bool) (found []*finding, failures []*tracker.Bug, complete bool) {
 	c, err := caseOf(tracker.Case.File(), b)
 	recorded := err == nil && asSaved && !c.Header.TargetOnly
@@ -88,8 +88,8 @@ func (t caseReplayer) show(ctx context.Context, b *tracker.Bug, asSaved bool) (f
 	return found, failures, res.Verdict == verdict.Pass || res.Verdict == verdict.Known && res.EndedEarly == ""
 }
 
-// bugNamedLike names a difference by the part of the answer that a stored bug is about, if that differs. The baseline of its campaign
-// has chosen that part.
+// bugNamedLike converts a finding to a bug. If the finding's answer differs in the part that the stored bug is about, the bug gets the stored bug's
+// cause. The baseline of the earlier campaign chose that part, and this campaign's baseline might choose another.
 func (t caseReplayer) bugNamedLike(stored *tracker.Bug, f *finding) *tracker.Bug {
 	b := t.bugOf(f)
 	if b.IsAnswer() && slices.ContainsFunc(cause.Parts(f.reduced, f.result, deciding(f.result)), func(p verdict.Cause) bool {

@@ -17,7 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// mode is the only one in which findings are judged.
+// mode is the only mode in which findings are judged.
 const mode = "strict"
 
 // runOptions say how a case is run.
@@ -27,7 +27,7 @@ type runOptions struct {
 	end bool
 	// alone runs only the oracle. With both sides, a difference could end the run before the oracle fails.
 	alone bool
-	// asTarget, with alone, puts the oracle in the place of the target, which the harness treats a little differently.
+	// asTarget, together with alone, runs the reference in the role of the target, which the harness treats a little differently.
 	asTarget bool
 	// recorded compares the target with the answers in the case.
 	recorded bool
@@ -35,7 +35,8 @@ type runOptions struct {
 	sought string
 }
 
-// run runs a case on both sides without its recording, or on the oracle alone.
+// run runs a case on the sides that h selects, and returns the result with its named causes. Unless h.recorded is set, the expected answers in the
+// case are ignored.
 func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verdict.Result, []named) {
 	ctx, end := effort.Begin(ctx)
 	defer end()
@@ -68,7 +69,8 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 	return res, name(t.opts.Baseline, c, res)
 }
 
-// onlyCause accepts all differences but one. The campaign that found it may have had a baseline, and another build may differ elsewhere.
+// onlyCause returns a function that accepts every difference except the one with the given key, so that a replay gets as far as that one. The campaign
+// that found it may have had a baseline for the others, and another build may differ elsewhere.
 func onlyCause(key string) func(*scenario.Case, *verdict.Result, *verdict.Step) []verdict.Cause {
 	return func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
 		parts := cause.Parts(c, res, step)
@@ -127,7 +129,8 @@ func prepare(c Candidate, source string) (*scenario.Case, error) {
 		out.Comments = []string{"A finding."}
 	}
 	for _, st := range out.Steps() {
-		// The runner follows the topology by the steps that succeed. Without their answers it could not build one in another way.
+		// The runner learns the topology from the steps that succeed, so those keep their expected answers. It needs them to build the same topology
+		// in another way.
 		if succeeds := len(st.Expect) == 1 && (st.Expect[0] == "ok" || st.Expect[0] == "+OK"); !runner.HasCondition(st) && !succeeds {
 			st.Expect = nil
 		}
@@ -160,7 +163,7 @@ func renumbered(res *verdict.Result, from, to *scenario.Case) *verdict.Result {
 	return &out
 }
 
-// cut drops the steps after the one that decided res. If the final checks decided it, it keeps all and sets end.
+// cut returns c without the steps after the one that decided res. If the checks after the last step decided res, cut keeps all steps and sets end.
 func cut(c *scenario.Case, res *verdict.Result) (out *scenario.Case, end bool) {
 	last := res.Steps[len(res.Steps)-1].Line
 	if last == 0 {
@@ -195,8 +198,7 @@ func record(c *scenario.Case, res *verdict.Result, from oracle.Driver) (*scenari
 	return reparse(out)
 }
 
-// waits records how long each waiting step took, by its text. During reduction many waits are never satisfied, and shorter timeouts save
-// time.
+// waits maps the text of a step to how long that step took. During a reduction many waits are never satisfied, so shorter timeouts save much time.
 type waits map[string]time.Duration
 
 // A step's timeout is waitFactor times what it took, and at least minWait.

@@ -24,7 +24,7 @@ import (
 
 // save adds a finding that was tried to the group of its cause, which it creates if necessary.
 func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
-	if t.reference == refkind.OtherBuild && f.ruled.IsInherited() && f.cause.signature.Crashed() { // it is saved once, whatever has led to it
+	if t.reference == refkind.OtherBuild && f.ruled.IsInherited() && f.cause.signature.Crashed() { // an inherited crash is saved once, whatever input has led to it
 		f.cause.Trigger = ""
 	}
 	full, bug := t.describe(f), t.bugOf(f)
@@ -105,8 +105,8 @@ func (t *Triage) provenByEngine(f *finding) bool {
 	return f.cause.Kind == f.candidate.Kind && asked.Ruling == judge.Confirmed && f.tally.Hits == 0
 }
 
-// withoutReplay marks a failure of one of two builds as unconfirmed, because it did not reproduce or its trial was cut
-// short. Nothing then says that the reference lacks it: a corrupt heap has another signature each time.
+// withoutReplay marks a failure of one of two builds as unconfirmed, because it did not reproduce or its trial was cut short. Nothing then proves that
+// the reference is free of that bug: a corrupt heap gives another signature each time.
 func (t *Triage) withoutReplay(g *Group, outOfTime bool) {
 	if t.reference == refkind.OtherBuild && !g.Ruling.IsInherited() {
 		g.Confirmed, g.OutOfTime = 0, outOfTime

@@ -19,8 +19,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file turns an episode in which two builds answer differently into one group for each change. Known changes are set aside (change_known.go).
-// Any other difference is confirmed (change_confirm.go), reduced (change_reduce.go) and filed. What looks like noise may be reduced too (change_noise.go).
+// This file turns an episode in which two builds answer differently into one group for each change. Changes that are filed or accepted are set aside
+// (change_known.go). Any other difference is confirmed (change_confirm.go), reduced (change_reduce.go) and filed. A difference that looks like noise
+// may be reduced too (change_noise.go).
 //
 // Invariant: every limit is a count, so the same mismatches in the same order give the same groups.
 
@@ -29,11 +30,11 @@ const (
 	maxChanges = 6
 	// maxReductions limits the reductions, including those that find an accepted change or no change.
 	maxReductions = 30
-	// maxRepeats bounds how often an episode is repeated without known changes, each of which may uncover more.
+	// maxRepeats bounds how often an episode is repeated without the steps of its known changes. Each repetition may uncover more such changes.
 	maxRepeats = 4
 )
 
-// changeJob is the work on one mismatch.
+// changeJob is the work on one mismatch: an episode in which the answers of two builds differ.
 type changeJob struct {
 	*Triage
 	*answers.Mismatch
@@ -103,7 +104,8 @@ func (j *changeJob) examine(ctx context.Context) {
 	}
 }
 
-// countUnexamined counts differences that were not examined. They must not leave a run green.
+// countUnexamined counts differences that were not examined because a limit was reached. Unless a change already fails the run, they count as
+// unconfirmed, so that the run cannot pass.
 func (j *changeJob) countUnexamined(differences int) {
 	o := outcome.AfterFailure
 	if j.changes.failing == 0 {
@@ -113,8 +115,8 @@ func (j *changeJob) countUnexamined(differences int) {
 	j.changes.unexamined.Add(1)
 }
 
-// fileFirst files the change that causes the first confirmed difference. It returns the differences that remain to be classified. Noise is looked
-// at last, because it may be an effect of that change.
+// fileFirst finds the change that causes the first confirmed difference, and files it. It returns the differences that remain to be classified.
+// Differences that look like noise come last, because they may be effects of that change.
 func (j *changeJob) fileFirst(ctx context.Context, in answers.Input, open []answers.Difference) (left []answers.Difference) {
 	began := time.Now()
 	all, unstable := j.confirm(ctx, in, open, episodeSeeds, func(race judge.Ruling) bool {
@@ -143,7 +145,7 @@ func (j *changeJob) fileFirst(ctx context.Context, in answers.Input, open []answ
 	return j.afterFiling(in, left)
 }
 
-// fileOrigin files the reduced change that has the effect, and reports whether the change is new.
+// fileOrigin files c, a change that was found by reducing the difference effect. It reports whether the change is new; a known one is only counted.
 func (j *changeJob) fileOrigin(c *change, effect confirmed, originalSteps int, began time.Time) (isNew bool) {
 	origin := j.identify(c.input, c.sought.Difference)
 	j.changes.noteEffects(origin, append(slices.Clip(c.all), effect))
@@ -163,7 +165,7 @@ func (j *changeJob) afterFiling(in answers.Input, left []answers.Difference) []a
 	return left
 }
 
-// partsOfChange returns an origin, and the other new differences of its kind in the same answer.
+// partsOfChange returns origin, the difference that names a change, and the other new differences of the same kind in the same answer.
 func (j *changeJob) partsOfChange(c *change, origin answers.Difference) []answers.Difference {
 	parts := []answers.Difference{origin}
 	for _, d := range c.all {
@@ -200,7 +202,7 @@ func (j *changeJob) fileChange(c *change, origin answers.Difference, originalSte
 	named := cause.Cause{Kind: Divergence, Core: strings.TrimPrefix(keyOf(origin), string(Divergence)+" "), Title: safetext.Ellipsis(strings.Join(titles, "; "), mostTitle)}
 	page.Title = named.Title
 	g.Page = *page
-	// The baseline has seen the change already, and no collection can replay it without the other build.
+	// The group is published directly. The baseline has been applied above, and a directory of bugs could not replay a change without the other build.
 	found := &Investigation{Group: g, Result: resultOf(named, sha256.Sum256(files[0].Data), began), Files: files, Replay: j.Replay}
 	filed, err := j.publishOrShorten(found.Group.identify(named, j.origin, found.Result), found)
 	j.last, j.err = filed, cmp.Or(j.err, err)

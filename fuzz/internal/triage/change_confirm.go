@@ -14,26 +14,27 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
-// This file makes the runs by which the judge separates changes from noise: under further seeds, and for a race in a trial.
+// This file runs an input again so that the judge can tell a change from noise: under further seeds, and in a trial if the difference is a race.
 //
-// A campaign has thousands of values that chance decides. So an input must pass again after its reduction, under seeds that had no part in
-// choosing it.
+// A campaign has thousands of values that chance decides. So a difference must be confirmed again after its reduction, under seeds that had no part in
+// choosing the reduced input.
 
-// These are the first seeds for an episode, for the candidates of its reduction, and for the result. A trial takes a few hundred at most.
+// These are the first seeds for confirming an episode, for testing the candidates of its reduction, and for confirming the reduced input. A trial
+// takes a few hundred seeds at most, so the ranges never overlap.
 const (
 	episodeSeeds   = 1
 	candidateSeeds = 1000
 	resultSeeds    = 2000
 )
 
-// maxVainTrials bounds the trials that confirm nothing, for differences that no further seed has shown. Builds that draw different random numbers
-// have one in every episode.
+// maxVainTrials bounds the trials that confirm nothing. After that many, a difference that no further seed has shown gets no trial. Builds that draw
+// different random numbers have such a difference in every episode.
 const maxVainTrials = 4
 
 // confirmed is a difference that reruns have confirmed.
 type confirmed struct {
 	answers.Difference
-	// race is nil if the builds differ under every seed.
+	// race is the trial that has confirmed the difference as a race. It is nil if the builds differ under every seed.
 	race *judge.Trial
 }
 
@@ -50,9 +51,9 @@ type suspect struct {
 	judge.Seeded
 }
 
-// question says which runs a sample has, and which differences need all of them.
+// question says under which seeds [changeJob.sample] reruns an input, and by isOpen which differences still need more runs.
 type question struct {
-	// The runs have n seeds from first on.
+	// The runs use n consecutive seeds, starting with first.
 	first, n int
 	// referenceOnly leaves out the runs of the target.
 	referenceOnly bool
@@ -93,7 +94,8 @@ func (r seededRun) addTo(runs *answers.Reruns, suspects []suspect) {
 
 // sample reruns an input under further seeds, and returns the differences that stay open. The reruns stop once none is left.
 //
-// Later mismatches wait for it, so the runs of a round go on at once. Each round has twice the seeds of the one before, on any machine.
+// Later mismatches wait for sample, so the runs of a round go on at once. Each round has twice as many seeds as the one before. That does not depend
+// on the machine, so every machine gets the same result.
 func (j *changeJob) sample(ctx context.Context, in answers.Input, found []answers.Difference, q question) (left []suspect) {
 	for _, d := range found {
 		left = append(left, suspect{Difference: d})
@@ -129,8 +131,9 @@ func (j *changeJob) runAtOnce(ctx context.Context, in answers.Input, round []see
 	all.Wait()
 }
 
-// confirm returns the differences that count, in their order, and those that are noise. The rest are transient. If none shows under every seed, the
-// most frequent race gets a trial, provided that its ruling deserves one.
+// confirm reruns an input under further seeds, starting with first. It returns the confirmed differences in their order, and the differences that are
+// noise; any other is transient. If no difference shows under every seed, the most frequent one gets a trial as a race, provided that deservesTrial
+// agrees.
 func (j *changeJob) confirm(ctx context.Context, in answers.Input, found []answers.Difference, first int, deservesTrial func(judge.Ruling) bool) (
 	all []confirmed, unstable []answers.Difference,
 ) {
@@ -157,8 +160,9 @@ func without(found []answers.Difference, suspects []suspect) []answers.Differenc
 	})
 }
 
-// tryRace returns nil unless the judge confirms a difference, and the reference keeps its value throughout. Later mismatches wait for the
-// trial, and their episodes with them, so it takes all processors. A round has the same seeds in whichever order it runs.
+// tryRace runs the trial for a difference that shows only under some seeds. It returns nil unless the judge confirms the difference, and the reference
+// gives the same value in every run. Later mismatches and their episodes wait for this trial, so it uses all processors. A round has the same seeds in
+// whichever order its runs start.
 func (j *changeJob) tryRace(ctx context.Context, in answers.Input, d answers.Difference, seed int) []confirmed {
 	var referenceVaries atomic.Bool
 	var runs atomic.Int32

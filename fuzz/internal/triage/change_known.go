@@ -20,20 +20,21 @@ import (
 
 // changes is what a Triage keeps from one mismatch to the next.
 type changes struct {
-	// mu is held for all the work on a mismatch, because each builds on those before it.
+	// mu is held for all the work on a mismatch, because each mismatch builds on the changes that earlier ones have filed.
 	mu sync.Mutex
 	// filed maps each baseline key that would accept a change to the change's group.
 	filed map[string]*Group
 	// triggers maps a symptom to the trigger features of the known changes that have caused it.
 	triggers map[causekey.Key][]string
-	// vainNoise has the symptoms of the noise whose reduction has found no new change.
+	// vainNoise has the symptoms of apparent noise that was reduced without finding a new change.
 	vainNoise []causekey.Key
-	// These count toward the limits.
+	// These count toward maxChanges, maxReductions and maxVainTrials. unexamined counts the episodes that were passed over because of those limits.
 	failing, reductions, vainTrials int
 	unexamined                      atomic.Int32
 }
 
-// known classifies a difference as accepted or duplicate by its symptom alone. It returns "" for a new symptom.
+// known returns the outcome of a difference whose symptom alone excuses it: an allowed addition, an accepted change, or a duplicate of a filed one. It
+// returns "" for a new symptom.
 func (j *changeJob) known(d answers.Difference) outcome.Outcome {
 	if d.NewCommand != "" && j.AllowsAdditions {
 		return outcome.Added
@@ -84,8 +85,8 @@ func (j *changeJob) classify(in answers.Input, found []answers.Difference) (s cl
 	return s
 }
 
-// identify adds a trigger to a symptom that unrelated changes could share. Reductions of one change leave their steps in any order, so a trigger
-// under which the change is already known is preferred.
+// identify adds a trigger, such as the command that causes the difference, to a symptom that unrelated changes could share. A reduced input may offer
+// several triggers in any order, so identify prefers one under which the change is already known.
 func (j *changeJob) identify(in answers.Input, d answers.Difference) answers.Difference {
 	triggers := in.Trigger(d)
 	if d.IsSpecific() || len(triggers) == 0 {
@@ -100,8 +101,8 @@ func (j *changeJob) identify(in answers.Input, d answers.Difference) answers.Dif
 	return d
 }
 
-// noteEffects records the symptoms that a change causes, so that later episodes with those symptoms can be repeated without its trigger. A field only
-// reports state, and has no effects.
+// noteEffects records the symptoms that a change causes, so that a later episode with those symptoms can be repeated without the change's trigger. A
+// changed field only reports state, so it has no trigger and no effects.
 func (c *changes) noteEffects(origin answers.Difference, effects []confirmed) {
 	trigger := origin.Symptom.After
 	if trigger == "" && origin.Kind == answers.Reply {

@@ -15,7 +15,8 @@ import (
 //
 // Invariant: each difference that counts as [outcome.Unstable] has its symptom in [answers.Mismatch].Dropped.
 
-// maxVainNoise bounds the reductions of noise that find no new change. Builds that draw different random numbers have leaning noise in every episode.
+// maxVainNoise bounds the reductions of noise that find no new change. Noise leans if the builds differ in the same direction under every seed, and
+// builds that draw different random numbers have such noise in every episode.
 const maxVainNoise = 4
 
 // These say why a difference was dropped.
@@ -25,8 +26,9 @@ const (
 	whyNotReduced  = "the reference varies with the seed, and earlier reductions of noise have found nothing new"
 )
 
-// fileLeaning reduces the input for the first noise that leans, and files the change if the short input confirms one. It drops the noise that does not
-// lean, and returns the differences that remain to be classified.
+// fileLeaning looks for a change behind apparent noise. It takes the first difference that leans, which means that the builds differ in one direction
+// under every seed, and reduces the input for it. If the short input confirms a change, fileLeaning files that. It drops the noise that does not lean,
+// and returns the differences that remain to be classified.
 func (j *changeJob) fileLeaning(ctx context.Context, in answers.Input, unstable []answers.Difference, began time.Time) (left []answers.Difference) {
 	left = j.leaning(ctx, in, unstable)
 	if len(left) == 0 || ctx.Err() != nil {
@@ -50,7 +52,8 @@ func (j *changeJob) fileLeaning(ctx context.Context, in answers.Input, unstable 
 	return j.afterFiling(in, left)
 }
 
-// leaning returns the noise that deserves a reduction, and drops the rest. If ctx ends, it also returns the noise that it has not examined.
+// leaning returns the apparent noise in which the builds differ in one direction under every seed, and drops the rest as noise. If ctx ends, it also
+// returns the differences that it has not examined.
 func (j *changeJob) leaning(ctx context.Context, in answers.Input, unstable []answers.Difference) (left []answers.Difference) {
 	var untried []answers.Difference
 	for _, d := range unstable {
@@ -82,7 +85,7 @@ func sameSymptomIn(in answers.Input, d answers.Difference) answers.Difference {
 	return d
 }
 
-// drop counts a difference as noise. Of those with one symptom, the mismatch keeps the one with the shortest input.
+// drop counts a difference as noise, and keeps it for the report. Of the differences with one symptom, only the one with the shortest input is kept.
 func (j *changeJob) drop(in answers.Input, why string, d answers.Difference) {
 	j.Facts.Add(outcome.Unstable, 1)
 	dropped := answers.Dropped{Difference: d, In: in, Why: why}

@@ -14,19 +14,20 @@ import (
 // change is an input with its confirmed differences.
 type change struct {
 	input answers.Input
-	// sought is the difference that the input was reduced for, and all includes it.
+	// sought is the difference that the input was reduced for. all has every confirmed difference of the input, including sought.
 	sought confirmed
 	all    []confirmed
 	tries  int
-	// leans is set while the sought difference is noise that leans, which only a shorter input can confirm.
+	// leans is set while sought looks like noise, but the builds differ in one direction under every seed. Only a shorter input can confirm such a
+	// difference.
 	leans bool
 	// outOfTime is set if the campaign has ended before the input was reduced and confirmed.
 	outOfTime bool
 }
 
-// reduceToOrigin reduces an input for its difference. If the final data differs in the result, it reduces again for that difference, which removes
-// the steps that only read the data. If a reply differs, it finally reduces for the first such reply. ok is false if other seeds do not confirm the
-// difference.
+// reduceToOrigin reduces an input until it shows the first effect of a change, not a later one. It first reduces for the sought difference. If the
+// builds' final data then differs, it reduces for that difference, which removes the steps that only read the data. If a reply differs, it finally
+// reduces for the first such reply. ok is false if other seeds do not confirm the difference.
 func (j *changeJob) reduceToOrigin(ctx context.Context, c change) (_ change, ok bool) {
 	if c, ok = j.reduceFor(ctx, c); !ok {
 		return c, false
@@ -44,8 +45,8 @@ func (j *changeJob) reduceToOrigin(ctx context.Context, c change) (_ change, ok 
 	return c, true
 }
 
-// reduceFor shrinks the input and confirms the result. It falls back to earlier stages, because a reduction may remove the steps that made the
-// difference deterministic. Noise that stays noise is returned with its smallest input.
+// reduceFor shrinks the input of c, and confirms the result. If that fails, it tries larger stages of the reduction, because a reduction may remove
+// the steps that made the difference deterministic. Apparent noise that no stage confirms is returned with its smallest input, and ok false.
 func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool) {
 	stages, isRace := []answers.Input{c.input}, c.sought.race != nil
 	if !j.Given || c.leans {
@@ -74,8 +75,9 @@ func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool)
 	return c, false
 }
 
-// looksAlike reports whether a candidate keeps the difference of a change. It applies the judge's law with fewer seeds, and for a race only to the
-// reference. Noise only has to lean. A short candidate gets more seeds, because its runs are cheap and its timing is brittle.
+// looksAlike reports whether in, a smaller input that a reduction tries, still has the difference of the change c. It applies [judge.Seeded.Rule] with
+// fewer seeds. For a race it reruns only the reference, and apparent noise only has to keep its direction. A short input gets more seeds, because its
+// runs are cheap and its timing is brittle.
 func (j *changeJob) looksAlike(ctx context.Context, in answers.Input, d answers.Difference, c *change) bool {
 	const short, seedsIfShort = 4 * subject.FewSteps, 3
 	q := question{first: candidateSeeds, n: 1, referenceOnly: c.sought.race != nil, isOpen: isNoNoise}

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// seen tracks the hits of a folded note, or of a cause before reduction.
+// seen tracks the hits that look like one bug before any reduction: those with the same note after [cause.Fold], or with the same cause.
 type seen struct {
 	turn  sync.Mutex // held while a hit is tried, and guards the rest
 	group *Group     // nil before the first hit
@@ -28,8 +28,8 @@ func (t *Triage) hit(g *Group, episode int) {
 	g.Count++
 }
 
-// tryOrCount adds a hit to the group of the earlier hits with the same text. If there is none, or the hit is worth another trial, it calls try. Hits
-// with the same text are serialized.
+// tryOrCount counts a candidate as another hit of the group of the earlier candidates with the same text. If there is no such group, or this hit is
+// worth another trial, it calls try instead. Candidates with the same text are handled one at a time.
 func (t *Triage) tryOrCount(text string, c Candidate, try func() (*Group, error)) (*Group, error) {
 	entry, _ := t.byText.LoadOrStore(text, &seen{})
 	s := entry.(*seen)
@@ -47,7 +47,7 @@ func (t *Triage) tryOrCount(text string, c Candidate, try func() (*Group, error)
 	return g, err
 }
 
-// count adds a hit to the group of s, unless it is worth trying. s.turn is held.
+// count adds a hit to the group of s, and reports whether it did. It does not if the hit is worth a trial of its own. s.turn is held.
 func (t *Triage) count(s *seen, c Candidate) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -74,9 +74,9 @@ func (t *Triage) Count(c Candidate) bool {
 	return counted
 }
 
-// worthTrying reports whether the nth hit of a group is tried. Each hit of an excused group is, because another crash in the same function
-// may be new. An unconfirmed group gets another try whenever its hits have doubled. A finding is reduced again at every power of four,
-// because two bugs may look alike until they are reduced.
+// worthTrying reports whether the nth hit of a group gets its own trial, instead of only being counted. Each hit of an excused group does, because
+// another crash in the same function may be new. An unconfirmed group gets another trial whenever its hits have doubled. A confirmed one is reduced
+// again at its 4th hit, its 16th and so on, because two bugs may look alike until they are reduced.
 func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	doubled := bits.OnesCount(uint(n)) == 1
 	reducible := c.Subject == nil && c.Failure == nil && t.reducing.Err() == nil
@@ -97,7 +97,8 @@ func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	return powerOfFour && !c.Again && reducible
 }
 
-// reserve counts a hit of the group that has the cause and the ruling of full. If there is none, it makes one for the caller to publish.
+// reserve counts a hit of the group that has the same cause and ruling as full, and sets old. If there is no such group, it makes one, which the
+// caller must publish.
 func (t *Triage) reserve(full Group) (g *Group, old bool) {
 	if full.Signature != "" {
 		judge.Enter(t.register, full.Signature, full.Outcome())
@@ -129,7 +130,7 @@ func (t *Triage) Restore(groups []*Group) {
 	}
 }
 
-// shown returns the group for display. A group from a checkpoint may not have had its first hit again yet.
+// shown returns a copy of the group with a Count of at least 1. A group from a checkpoint has a Count of zero until its episode has run again.
 func (g *Group) shown() Group {
 	out := *g
 	out.Count = max(1, out.Count)
@@ -168,7 +169,8 @@ func (t *Triage) Checkpoint(next int) []*Group {
 	return out
 }
 
-// Settled reports whether every hit of an episode that Add has returned from is in a group that a checkpoint keeps, or is accepted.
+// Settled reports whether a resumed campaign may skip an episode: each of its hits that Add has finished with is accepted, or is in a group that a
+// checkpoint keeps.
 func (t *Triage) Settled(episode int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

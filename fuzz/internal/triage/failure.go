@@ -17,19 +17,19 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file matches and files the failure of a trace or a schedule. Before that, hits of known bugs are set aside (failure_known.go), and any other is
-// confirmed (failure_confirm.go) and reduced (failure_reduce.go).
+// This file matches the failure of a trace or a schedule with the known bugs, and files it. Before that, hits of known bugs are set aside
+// (failure_known.go), and any other failure is confirmed (failure_confirm.go) and reduced (failure_reduce.go).
 
 // traceRules are the [rules] for traces and schedules.
 type traceRules struct{ *job }
 
-// failures is what a Triage keeps from one such failure to the next.
+// failures is the state that a Triage keeps across the failures of traces and schedules.
 type failures struct {
 	// reruns is a semaphore that limits concurrent reruns. [Triage].mu guards its creation.
 	reruns chan struct{}
 	// reported maps a signature to the *reported of its latest failure that failed the campaign.
 	reported sync.Map
-	// table has a *sync.Once for each trace of the table of bugs.
+	// table has a *sync.Once for each trace in the table of known bugs, so that a campaign tries each trace only once.
 	table sync.Map
 	// beingReduced has the signatures of the excused failures under reduction. reductions counts the reductions that slow the search down.
 	beingReduced sync.Map
@@ -43,7 +43,7 @@ type reported struct {
 	text  []byte
 }
 
-// sighted returns the job for a failure that has just come up.
+// sighted returns a new job for the failure f, and counts in the register that the target has shown f's signature once more.
 func (j *job) sighted(f *subject.Failure) *job {
 	next := j.newJob(j.search, j.format, j.origin)
 	next.others, next.err = j.others, j.err
@@ -57,7 +57,8 @@ func (t *Triage) jobFor(search context.Context, c Candidate) *job {
 	return t.newJob(search, c.Failure.Engine.Format(), c).sighted(c.Failure)
 }
 
-// stray gives a crash that is new to the campaign a job of its own. Crashes that it skips are left to [Triage.Close].
+// stray starts a job for a crash that has come up while another failure was being tried, if the campaign has not seen that crash before. Any crash
+// that it skips stays in the register, for [Triage.Close].
 func (j *job) stray(ctx context.Context, f *subject.Failure) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -67,7 +68,7 @@ func (j *job) stray(ctx context.Context, f *subject.Failure) {
 	}
 }
 
-// branch starts the job of a failure that has come up on the way.
+// branch triages f, a further failure that has come up during this job, in a goroutine of its own.
 func (j *job) branch(ctx context.Context, f *subject.Failure) {
 	next := j.sighted(f)
 	j.others.Go(func() { next.triage(ctx, f) })
@@ -99,8 +100,8 @@ func (j *job) countAs(r *reported) *Group {
 	return r.group
 }
 
-// file saves a failure that has had its trial. The bug of a separable input is filed even without a stored collection, because its
-// symptom does not identify it.
+// file saves a failure that has had its trial. A separable input is one from which single features can be removed. Its bug is recorded even without
+// --bugs, because the symptom alone does not say which bug a later failure is.
 func (j traceRules) file(ctx context.Context, p proof) *Group {
 	f := p.failure
 	tracked := isSeparable(f) && j.isBug(&p)
@@ -150,10 +151,11 @@ func (j *job) replayCommand(path string) string {
 	return line
 }
 
-// isOpen reports whether a failure is a stored bug, as its input stands.
+// isOpen reports whether a failure already matches a stored bug, with its input as it is now.
 func (j *job) isOpen(p *proof) bool { return j.match(*j.asBug(p)) != nil }
 
-// isBug reports whether the target is known to have a failure, and a collection can recognize it or must report it.
+// isBug reports whether a failure belongs in the collection of bugs. A confirmed failure of the target does. An inherited one does only if it can be
+// recognized later, by a small input or by its stack.
 func (j *job) isBug(p *proof) bool {
 	if p.excused() {
 		return p.isSmall() || j.bugs.IsStored() && p.failure.Signature.HasStack()
@@ -203,7 +205,8 @@ func (j *job) groupOf(p *proof) Group {
 	return g
 }
 
-// trustsTable reports whether the table of bugs may substitute for running the reference. It never does when replaying the user's input.
+// trustsTable reports whether the table of known bugs may stand in for running the reference. It may not for a build that was never recorded, nor when
+// the user's own input is replayed.
 func (j *job) trustsTable() bool { return !j.opts.Unrecorded && !j.format.Given }
 
 func (p *proof) forEngine() subject.Proof {

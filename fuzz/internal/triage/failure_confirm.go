@@ -21,37 +21,37 @@ import (
 
 // proof is a failure with its trial.
 type proof struct {
-	// failure is from a run of the input that was tried, and original is the one before any reduction.
+	// failure comes from a run of the input that was tried. original is the failure before any reduction.
 	failure, original *subject.Failure
 	trial             judge.Trial
-	// trials also has the samples of the inputs that were tried before.
+	// trials has the samples of this trial, and of the trials of earlier, larger inputs.
 	trials outcome.Trials
 	began  time.Time
-	// asSeen is set if it needed no reruns.
+	// asSeen is set if the failure was ruled on from the run that showed it, without reruns.
 	asSeen bool
 	// referenceRan is set if the reference has run this very input, up to the point of the failure.
 	referenceRan bool
 	// reduced is set if the input is minimal, and reduction says how it got smaller.
 	reduced   bool
 	reduction string
-	// realTime is [subject.Proof].RealTime.
+	// realTime says how often the input fails in real time, such as "3 of 3 runs". It is empty if that was not tried.
 	realTime string
-	// reducedFrom is [tracker.Bug].ReducedFrom.
+	// reducedFrom is the reproducer of an earlier failure whose unfinished reduction this one has continued, or nil.
 	reducedFrom []byte
-	// row is its name in the table of bugs, and listed its trigger in the baseline. Both may be missing.
+	// row names the failure's row in the table of known bugs, or is empty. listed is the trigger under which the baseline accepts the failure, or nil.
 	row    string
 	listed *string
-	// ofTable is set if the input is from that row.
+	// ofTable is set if the input is the trace that the table of known bugs has for row.
 	ofTable bool
 }
 
-// then returns a later proof with the samples of both.
+// then returns the proof later, with the samples and the start time of p added.
 func (p *proof) then(later proof) proof {
 	later.trials, later.began = slices.Concat(p.trials, later.trials), p.began
 	return later
 }
 
-// outcome is empty for a failure of the target that nothing excuses.
+// outcome returns what the failure counts as, such as inherited. It is empty for a failure of the target that nothing excuses.
 func (p *proof) outcome() outcome.Outcome {
 	switch f := p.failure; {
 	case !f.Cause.Kind.OfOracle():
@@ -95,8 +95,8 @@ func (j traceRules) prove(ctx context.Context, f *subject.Failure) proof {
 	return p
 }
 
-// hangInRealTime returns the hang that the input of a stall causes without slotdiff's library in the server, or nil. The hang then stands for
-// the stall in the register. Any other failure of that run gets a job of its own.
+// hangInRealTime runs the input of a stall in real time, without slotdiff's library in the server. It returns the hang that this causes, or nil. The
+// hang then stands for the stall in the register. Any other failure of that run gets a job of its own.
 func (j *job) hangInRealTime(ctx context.Context, stall *subject.Failure) *subject.Failure {
 	run, _ := j.run(ctx, stall.Input, subject.Request{Target: true, RealTime: true})
 	at := slices.IndexFunc(run.Failures, func(f *subject.Failure) bool { return f.Signature.Halts() })
@@ -112,12 +112,12 @@ func (j *job) hangInRealTime(ctx context.Context, stall *subject.Failure) *subje
 	return run.Failures[at]
 }
 
-// reopeningRuns is how often the target runs an alternative to an input whose failure has been ruled inherited. An alternative exists to make a
-// failure steady, and these runs show one of every other run with a chance of 98 %.
+// reopeningRuns is how often the target runs an alternative to an input whose failure has been ruled inherited. An engine offers an alternative to
+// make a failure more reliable. Six runs show a failure that comes in every second run with a chance of 98 %.
 const reopeningRuns = 6
 
-// deservesTrial reports whether an alternative input gets a trial after that of p. Between two builds that takes dozens of runs of each, so a
-// failure that the reference has had too is reopened only if the alternative shows it.
+// deservesTrial reports whether other, an alternative to the input of p, gets a trial too. Between two builds a trial takes dozens of runs of each. So
+// if the reference has had the same failure, the alternative must first show it on the target in a few runs.
 func (j *job) deservesTrial(ctx context.Context, p *proof, other *subject.Failure) bool {
 	if j.reference != refkind.OtherBuild || !p.excused() || !j.format.Register.Reference.Has(other.Signature) {
 		return true
@@ -220,7 +220,7 @@ type sampler struct {
 	seen *subject.Failure
 	// last is the failure in the latest run with the input's own seed that has shown it.
 	last atomic.Pointer[subject.Failure]
-	// referenceRan is [proof].referenceRan.
+	// referenceRan is set once the reference has run this very input, up to the point of the failure.
 	referenceRan atomic.Bool
 }
 
@@ -252,8 +252,8 @@ func leavesDoubt(t judge.Trial) bool {
 	return !isNew && !isOld
 }
 
-// compareRates follows a trial that leaves a doubt with the plan for real time. If the reference has failed under another seed, each rerun
-// gets its own seed.
+// compareRates runs a second trial after one in virtual time has left a doubt. It compares the failure rates of the two builds, as is done in real
+// time. If the reference has failed under another seed, each rerun gets its own seed.
 func (s *sampler) compareRates(ctx context.Context, o judge.Observation, first judge.Trial) judge.Trial {
 	situation := s.situationOf(s.seen)
 	situation.Clock = confirm.Real
@@ -335,7 +335,8 @@ func counterpart(f *subject.Failure, accused, other subject.Run) subject.Run {
 	return out
 }
 
-// rateOverSeeds measures the failure rate of a stored virtual-time bug under other seeds. On the next build, its own seed is like any other.
+// rateOverSeeds measures how often a bug in virtual time shows under other seeds, and stores that in b. The next build runs differently even under the
+// bug's own seed, so only this rate says how many replays it takes to call the bug fixed.
 func (j *job) rateOverSeeds(ctx context.Context, p *proof, b *tracker.Bug) {
 	const seeds = 8
 	if !b.Virtual || !j.bugs.IsStored() || !p.isSmall() {

@@ -13,11 +13,11 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file lets hits of known bugs skip their trial and reduction. It only counts them: anything that goes into a folder has been reduced, and
-// matched by [tracker.Same].
+// This file lets hits of known bugs skip their trial and reduction. Such hits are only counted: an input goes into a bug's folder only after it has
+// been reduced, and matched by [tracker.Same].
 
-// Screen reports whether a candidate is a hit of a known bug, which counts as a duplicate and needs no [Triage.Add]. It takes a few runs at
-// most, so that such hits do not queue up behind a reduction. search ends with the campaign's search.
+// Screen reports whether a candidate is a hit of a known bug, which counts as a duplicate and needs no [Triage.Add]. Screening takes a few runs at
+// most, so that such hits do not queue up behind a reduction. The context search ends when the campaign stops searching.
 func (t *Triage) Screen(ctx, search context.Context, c *Candidate) (known bool, _ error) {
 	if c.Failure == nil {
 		return false, nil
@@ -44,14 +44,14 @@ func (c *Candidate) done() {
 	}
 }
 
-// isProbablyOld reports whether the reference has shown the symptom of a separable input.
+// isProbablyOld reports whether the reference has already shown the same symptom as f, whose input must be separable.
 func isProbablyOld(f *subject.Failure) bool {
 	r := f.Engine.Format().Register
 	return isSeparable(f) && (r.Excused(f.Signature) > 0 && r.Reference.Has(f.Signature) || r.Pooled("", f.Signature).Examined)
 }
 
-// screen returns nil for a hit of a known bug. Otherwise it returns the failure, if possible on an input without the triggers of such bugs,
-// so that its reduction cannot slip to one of them.
+// screen returns nil for a hit of a known bug. Otherwise it returns the failure, if possible on an input from which the triggers of known bugs have
+// been removed. A reduction of that input then cannot end up at one of those bugs.
 func (j *job) screen(ctx context.Context, f *subject.Failure) *subject.Failure {
 	if !isSeparable(f) || j.format.Given || j.isOnlyListed(f) {
 		return f
@@ -92,8 +92,8 @@ func (j *job) isOnlyListed(f *subject.Failure) bool {
 	return f.Shared != "" && j.format.Avoid == nil && !j.bugs.IsStored()
 }
 
-// sampled returns f for a sample of the failures that depend on a known trigger, and otherwise nil. The sample is reduced anyway, because a second
-// bug may need that trigger for its set-up.
+// sampled is for a failure that needs the trigger of a known bug. It returns nil for most of them, and f for a few, which are reduced anyway: a second
+// bug may need the same trigger for its set-up.
 func (j *job) sampled(f *subject.Failure) *subject.Failure {
 	if j.hasDoubled() && j.search.Err() == nil && (!j.announced || j.drawsSample(f)) {
 		return f
@@ -101,16 +101,18 @@ func (j *job) sampled(f *subject.Failure) *subject.Failure {
 	return nil
 }
 
-// certainSample is the hit of an announced bug from which every sample is taken.
+// certainSample is the number of hits of an announced bug from which on [job.drawsSample] no longer skips any sample.
 const certainSample = 32
 
-// drawsSample thins the early samples of a bug that an earlier campaign has announced. The count of its hits begins anew each night, so short nights
-// would otherwise reduce one hit in four for as long as it is open. By chance they reduce about one in twenty, also of a bug that is seldom hit.
+// drawsSample reports whether an early hit of a bug that an earlier campaign has announced is reduced as a sample. Hits are counted anew each night,
+// so short nights would otherwise reduce one hit in four for as long as the bug is open. With this random choice they reduce about one in twenty, even
+// of a bug that is seldom hit.
 func (j *job) drawsSample(f *subject.Failure) bool {
 	return int(crc32.ChecksumIEEE([]byte(f.Input.Name()))%certainSample) < j.nth
 }
 
-// resembles reports whether a failure has a symptom like that of a known bug, and the features that the bug needs.
+// resembles reports whether f has a symptom like that of the known bug b, and its input has all the features that b needs. It also returns the input
+// of b and those features.
 func (j *job) resembles(ctx context.Context, b *tracker.Bug, f *subject.Failure) (known subject.Separable, features []string, ok bool) {
 	if !b.IsSmall() {
 		return nil, nil, false
@@ -147,8 +149,8 @@ func (j *job) reproducesOn(ctx context.Context, f *subject.Failure, reference bo
 	return ours.Find(f.Signature) != nil || theirs.Find(f.Signature) != nil
 }
 
-// tryTable runs the traces of the table of bugs that might explain a failure, each once. One that the target fails on is confirmed and
-// filed like any reduced input, which takes far less than reducing the failure to it.
+// tryTable runs those traces in the table of known bugs that might explain the failure f, each once in a campaign. A trace on which the target fails
+// is confirmed and filed like any reduced input. That takes far less time than reducing f to the same trace.
 func (j *job) tryTable(ctx context.Context, f *subject.Failure) {
 	var trials sync.WaitGroup
 	for _, row := range tracker.Table() {

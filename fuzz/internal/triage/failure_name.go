@@ -13,7 +13,8 @@ import (
 
 // This file looks the failure of a separable input up in the table of the references' bugs, and in the baseline.
 
-// needs reports whether a failure goes away when any one of the features is removed. A race gets enough runs to expect three hits.
+// needs reports whether the failure of p goes away when any one of the features is removed from its input. For a race, each input gets enough runs to
+// expect three hits.
 func (j *job) needs(ctx context.Context, p *proof, features []string) bool {
 	const expected, most = 3, 8
 	runs := 1
@@ -24,7 +25,8 @@ func (j *job) needs(ctx context.Context, p *proof, features []string) bool {
 	return depends
 }
 
-// rowOf returns the row of a bug that the target has, if the failure needs that bug's trigger. Otherwise it is empty.
+// rowOf returns the name of the failure's row in the table of known bugs, or "". A row matches if the failure needs that bug's trigger, and the target
+// also fails on the row's own trace.
 func (j *job) rowOf(ctx context.Context, p *proof) string {
 	if p.row != "" || !p.isSmall() && !j.format.Given {
 		return p.row
@@ -41,8 +43,8 @@ func (j *job) rowOf(ctx context.Context, p *proof) string {
 	return ""
 }
 
-// generalize gives a bug that seems new the trigger of the plainest input that fails alike. A complete reduction has tried that already.
-// Without it, a bug that any write shows would be new under each command.
+// generalize replaces the trigger of a bug that seems new by that of the plainest input that fails in the same way. Otherwise a bug that any write
+// shows would count as new for each command. A complete reduction has done that already.
 func (j *job) generalize(ctx context.Context, p *proof, b *tracker.Bug) {
 	hints, ok := p.failure.Evidence.(subject.Hints)
 	if !ok || p.reduced || !p.isSmall() || !j.bugs.IsStored() || j.bugs.Match(b) != nil {
@@ -53,8 +55,8 @@ func (j *job) generalize(ctx context.Context, p *proof, b *tracker.Bug) {
 	}
 }
 
-// listedAs returns the trigger under which the baseline accepts a failure, or nil. An entry without a trigger is a bare symptom. It accepts
-// a saved input only if its reason still quotes that very observation.
+// listedAs returns the trigger under which the baseline accepts a failure, or nil if it does not. An entry without a trigger names only a symptom.
+// Such an entry accepts only a replayed input, and only if the entry's reason still quotes that very observation.
 func (j *job) listedAs(ctx context.Context, p *proof) *string {
 	b, own := j.opts.Baseline, p.failure.Cause
 	if b == nil || own.Kind != cause.Invariant || p.failure.Located {

@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// isWorthReducing is true for a failure that may count. One that cannot is reduced only for a stored collection, or if it is
-// frequent and the search can avoid its trigger.
+// isWorthReducing reports whether a failure is reduced. One that may fail the campaign is. An inherited one is reduced only for --bugs, or if it is
+// frequent and the search could then avoid its trigger.
 func (j *job) isWorthReducing(p *proof) bool {
 	switch o := p.outcome(); {
 	case j.format.Given, j.isOnlyListed(p.failure):
@@ -31,8 +31,8 @@ func (j *job) isWorthReducing(p *proof) bool {
 	}
 }
 
-// reduceIfWorthIt reduces a failure within its time budget. The search is paused for a possible regression between two builds, and for a bug
-// that is new to a stored collection. Any other separable input is reduced during the search, and not after it.
+// reduceIfWorthIt reduces a failure within its time budget. The search pauses meanwhile if the failure may be a regression between two builds, or is a
+// new bug under --bugs. Any other separable input is reduced beside the search, and its reduction ends when the search does.
 func (j traceRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 	if !j.isWorthReducing(&p) {
 		return p
@@ -72,8 +72,8 @@ func (j traceRules) confirmSmaller(ctx context.Context, old *proof, small *subje
 	return p, p.asSeen && old.asSeen || p.replaces(old)
 }
 
-// replaces reports whether the proof of a smaller input may take the place of another. A reduction can slip from a new bug to an old one
-// with the same symptom, so it excuses only an input that the reference has not survived.
+// replaces reports whether p, the proof of a smaller input, may take the place of old. A reduction can slip from a new bug to an old one with the same
+// symptom. So an inherited p replaces a confirmed old only if the reference has failed on the larger input too.
 func (p *proof) replaces(old *proof) bool {
 	switch {
 	case !p.reproduced() || p.trial.OutOfTime:

@@ -68,7 +68,8 @@ func (x inputReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug 
 	return nil
 }
 
-// shrink confirms its result even after limit has ended.
+// shrink reduces the failure of a stored bug until limit ends, and returns the smaller bug, or nil. The result is still confirmed after limit has
+// ended.
 func (x inputReplayer) shrink(limit context.Context, f *subject.Failure) *tracker.Bug {
 	ctx, cancel := until(context.WithoutCancel(limit), x.running)
 	defer cancel()

@@ -32,7 +32,7 @@ type Group struct {
 	Confirmed int `json:"confirmed"`
 	Times     int `json:"times"`
 	Steps     int `json:"steps"` // of the reduced case
-	// Rates says how often each of two builds has shown it. It is empty in other campaigns.
+	// Rates says how often each of two builds has shown the bug. It is empty unless the campaign compares two builds.
 	Rates string `json:"rates,omitempty"`
 	// OutOfTime is set if the campaign ended before the hit could be confirmed or dismissed.
 	OutOfTime bool `json:"not_confirmed_in_time,omitempty"`
@@ -47,11 +47,14 @@ type Group struct {
 	Survival string `json:"survival,omitempty"`
 	// Reference is set for a new failure of the target. It says how the oracle handled the same input: "lives", or its own failure.
 	Reference string `json:"reference,omitempty"`
-	// Signature is that of a failure of the target. A stored group may have none.
+	// Signature identifies the target's failure, for example by its error and its innermost functions. It is empty for a difference, and may be
+	// missing in a stored group.
 	Signature failure.Signature `json:"signature,omitempty"`
-	// ReferenceFailed is set if the oracle has failed in any run of the saved input, or with Signature on any input.
+	// ReferenceFailed is set if the reference has failed in any run of the saved input, or with the same Signature on any input. The bug may then be
+	// in a released build.
 	ReferenceFailed bool `json:"reference_failed,omitempty"`
-	// Noise is how often the oracle changed its own answer, if that explains the target's. The group then says nothing about the target.
+	// Noise is how often the reference changed its own answer, if that variation explains the target's answer. If Noise is not zero, the group says
+	// nothing about the target.
 	Noise int `json:"noise"`
 	// Ruling is the outcome that follows from the other side's behavior on the same input, such as "inherited". It is empty if the failure is the
 	// target's own, and for most differences. See [Group.Outcome].
@@ -64,9 +67,9 @@ type Group struct {
 	Bug string `json:"reference_bug,omitempty"`
 	// Inherited names the known bug of Redis that the input triggers. It excuses nothing, but the target's own faults are listed first.
 	Inherited string `json:"inherited_bug,omitempty"`
-	// BugID is that of its bug in the collection. It is empty unless the group fails the campaign, or is a duplicate of an open bug.
+	// BugID is the id of the group's bug in the collection. It is empty unless the group fails the campaign, or is a duplicate of an open bug.
 	BugID string `json:"bug_id,omitempty"`
-	// Page is empty for a failure of the oracle. A stored group may have none.
+	// Page describes the bug for a bug report. It is empty for a failure of the reference, and may be missing in a stored group.
 	Page bugpage.Page `json:"page,omitzero"`
 	// Seed and Episode are those of the first hit. Episode is -1 for a failure that no episode reported.
 	Seed    uint64 `json:"seed"`
@@ -76,8 +79,8 @@ type Group struct {
 	Pipeline string `json:"pipeline,omitempty"`
 }
 
-// Ruled returns a group with the counts of a trial. Unless the trial was inconclusive, a fatal failure counts as reproduced by the run in which it
-// was seen.
+// Ruled returns a group with the counts of a trial. A crash or a hang that no rerun has shown still counts as confirmed once, by the run that first
+// showed it, unless the trial was inconclusive.
 func Ruled(t judge.Tally, class judge.Class) Group {
 	g := Group{Confirmed: t.Hits, Times: t.Runs, Rates: t.Rates, Returned: t.Returned, ReferenceFailed: class != judge.Difference && t.Shared > 0}
 	switch open := t.Ruling == judge.Unconfirmed || t.Ruling == judge.Rare; {
@@ -92,7 +95,7 @@ func Ruled(t judge.Tally, class judge.Class) Group {
 	return g
 }
 
-// Rule sets the ruling of a group. A ruling that blames neither side is also marked as noise, for readers that do not understand rulings.
+// Rule sets the ruling of a group. A ruling that blames neither side also sets Noise, for readers of finding.json that are older than Ruling.
 func (g *Group) Rule(o outcome.Outcome) {
 	g.Ruling = o
 	blamesNeither := o == outcome.Varies || o == outcome.Busy || o == outcome.Waived || o == outcome.Outlier
@@ -101,7 +104,7 @@ func (g *Group) Rule(o outcome.Outcome) {
 	}
 }
 
-// Doubt marks a difference between two builds as rare, if its trial says so and it has no other ruling.
+// Doubt marks a difference between two builds as rare if the trial t says so, and the group has no other ruling.
 func (g *Group) Doubt(t judge.Tally) {
 	if g.Ruling == "" && g.ruling() == judge.Unconfirmed && t.Ruling == judge.Rare {
 		g.Ruling = outcome.Rare
@@ -143,7 +146,7 @@ func (g *Group) ruling() judge.Ruling {
 	return judge.Standing(g.Ruling, g.Noise > 0 || g.Bug != "" && !g.Kind.OfOracle(), g.Reproducible())
 }
 
-// Verdict returns how a report shows the group, unless only what is new counts.
+// Verdict returns the verdict under which a report shows the group. It does not take --new into account.
 func (g *Group) Verdict() verdict.Verdict {
 	switch {
 	case g.Known != "" || g.Ruling == outcome.Duplicate || g.ruling() == judge.Noise:
@@ -175,11 +178,11 @@ func (g *Group) named(c cause.Cause) cause.Cause {
 	return c
 }
 
-// key identifies a group. It has the ruling, because the cause of a stored group may not show it.
+// key identifies a group. It includes the ruling, because the cause of a stored group may lack the prefix that shows the ruling.
 func (g *Group) key() string { return fmt.Sprint(g.ruling(), cmp.Or(g.BugID, g.Cause)) }
 
-// folder names the directory of a group with a cause. A new failure may have the same cause as an inherited one, and so
-// may two bugs.
+// folder returns the name of the group's directory, given its cause c. The cause alone is not enough: a new failure may have the same cause as an
+// inherited one, and so may two different bugs.
 func (g *Group) folder(c cause.Cause) string {
 	if g.BugID != "" {
 		c.Trigger += " " + g.BugID

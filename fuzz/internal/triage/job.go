@@ -17,11 +17,12 @@ import (
 
 // This file is the path of every [subject.Input] from its failure to its group: screen, prove, reduce and file.
 
-// rules say what counts as proof for one kind of input. A case can differ from the reference as well as fail, and a sheet comes with its ruling.
+// rules are the parts of triage that differ between kinds of input. A trace or a schedule can only fail, a case can also differ from the reference,
+// and a sheet arrives with its ruling.
 type rules interface {
 	// prove has the judge try a failure, unless reruns could not change its outcome.
 	prove(context.Context, *subject.Failure) proof
-	// reduceIfWorthIt calls [job.reduceFailure] with a limit, or returns its argument.
+	// reduceIfWorthIt returns the proof of a smaller input, or the same proof if a reduction is not worth its time. It uses [job.reduceFailure].
 	reduceIfWorthIt(context.Context, proof) proof
 	// confirmSmaller tries a stage of a reduction, and reports whether it may replace the old proof. reduced is set for the result of a
 	// reduction that was not stopped.
@@ -35,20 +36,21 @@ type job struct {
 	*Triage
 	rules  rules
 	format subject.Format
-	// origin has the seed and the episode.
+	// origin is the candidate that started the job. It gives the seed and the episode.
 	origin Candidate
-	// search ends with the campaign's search. Confirming goes on for longer.
+	// search ends when the campaign stops searching. Failures are still confirmed after that.
 	search context.Context
-	// nth counts the failures with this signature so far. It is zero for a stored reproducer.
+	// nth says that this is the nth failure with its signature in the campaign. It is zero for a stored reproducer.
 	nth int
-	// screened are the known bugs that the failure has been compared with, and likely is set if it depends on the trigger of one.
+	// screened are the known bugs that the failure has been compared with. likely is set if the failure needs the trigger of one of them, and so is
+	// probably that bug.
 	screened []*tracker.Bug
 	likely   bool
-	// announced is set if that bug is older than the campaign.
+	// announced is set if the known bug that the failure probably is was reported by an earlier campaign.
 	announced bool
 	// hasResisted is set if this campaign has failed to reduce a failure with the same signature. Another try is then not worth a pause.
 	hasResisted bool
-	// others waits for the jobs of stray crashes, and err is the first error of any.
+	// others waits for the jobs of the crashes that come up on the way. err is the first error of any of these jobs.
 	others *sync.WaitGroup
 	err    *atomic.Pointer[error]
 }
@@ -66,7 +68,8 @@ func (t *Triage) newJob(search context.Context, format subject.Format, origin Ca
 	return j
 }
 
-// sidesRace reports whether each of two sides may hit a race that the other misses on the same input, because that does not fix its timing.
+// sidesRace reports whether the input leaves its timing open, and there is a live reference. Either side may then hit a race that the other misses on
+// the same input.
 func (j *job) sidesRace() bool { return j.format.LooseTiming && j.format.Reference.IsLive() }
 
 func (j *job) fail(err error) {
@@ -90,8 +93,8 @@ func (j *job) run(ctx context.Context, in subject.Input, r subject.Request) (tar
 	return target, reference
 }
 
-// alwaysExamined is how many failures with one signature are looked into in full. Two bugs may look alike until they are reduced, so
-// later ones are too, whenever their number has doubled.
+// alwaysExamined is how many failures with one signature always get a trial and a reduction. Two bugs may look alike until they are reduced, so the
+// 4th, the 8th, the 16th and so on get them too.
 const alwaysExamined = 3
 
 func (j *job) hasDoubled() bool { return j.nth > alwaysExamined && bits.OnesCount(uint(j.nth)) == 1 }
@@ -136,7 +139,8 @@ func (j *job) triage(ctx context.Context, f *subject.Failure) *Group {
 	return j.rules.file(ctx, p)
 }
 
-// reduceFailure returns the proof of the smallest input that gets the same ruling. It shrinks until limit ends, and confirms until ctx does.
+// reduceFailure returns the proof of the smallest input that gets the same ruling as p. It shrinks the input until limit ends, and may go on
+// confirming the result until ctx ends.
 func (j *job) reduceFailure(ctx, limit context.Context, p proof) proof {
 	const rounds = 2 // a second round runs if only an earlier stage was confirmed, or if it can avoid what has misled the first
 	tries := 0
@@ -172,8 +176,8 @@ func (j *job) maySlip(p *proof) bool {
 	return onlyTargetFails && isSeparable(p.failure) && j.format.Register.Reference.Has(p.failure.Signature)
 }
 
-// confirmSmallest confirms the last stage of a reduction. It falls back to earlier stages, because a reduction may have followed a rare run, or one
-// that only looked stuck. The stage is -1 if none is confirmed.
+// confirmSmallest confirms the last and smallest stage of a reduction. If that fails, it tries larger stages, because a reduction may have followed a
+// rare run, or a run that only looked stuck. stage is the index of the confirmed stage, or -1.
 func (j *job) confirmSmallest(ctx context.Context, old *proof, stages []*subject.Failure, complete bool) (_ proof, stage int) {
 	last := len(stages) - 1
 	for _, at := range slices.Compact([]int{last, len(stages) * 2 / 3, len(stages) / 3}) {

@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// Memory is the inherited.txt of a stored corpus: the inputs on which a reference fails as the target does. It spares the reference those runs, and
-// nothing else: the target still gets every input, and another input, an earlier step or another signature is another failure.
+// Memory is the inherited.txt of a stored corpus: the inputs on which the reference is known to fail as the target does. The reference need not run
+// those again. The target still gets every input, and a failure on another input, at an earlier step or with another signature is not remembered.
 type Memory struct {
 	// Build identifies the reference. If it is empty, nothing is remembered.
 	Build string
@@ -17,10 +17,11 @@ type Memory struct {
 	Inherited map[string]bool
 }
 
-// A campaign rechecks one in recheckEvery remembered failures. Its seed chooses which.
+// A campaign runs one in recheckEvery remembered failures on the reference anyway. The campaign's seed chooses which.
 const recheckEvery = 8
 
-// digestOf identifies the failure of a finding, with the steps that lead to it. It is empty if that cannot be remembered.
+// digestOf returns the key of a finding in [Memory].Inherited: a hash of its failure and of the steps that lead to it. It is empty if the memory
+// cannot apply.
 func (t *Triage) digestOf(f *finding) string {
 	empty := t.opts.Memory.Build == "" || len(t.opts.Memory.Inherited) == 0
 	if empty || !t.asksReference(f) || f.cause.busy {

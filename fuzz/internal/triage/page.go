@@ -116,7 +116,7 @@ func stackIn(log string) string {
 	return ""
 }
 
-// plainBug describes an investigation that has no bug of its own, by its first file and its logs.
+// plainBug makes a bug for the collection from an investigation that brings none, using its first file and its logs.
 func (t *Triage) plainBug(ca cause.Cause, found *Investigation) *tracker.Bug {
 	b := new(tracker.Bug)
 	if text := found.Files[0].Data; tracker.KindOf(text) != "" && !strings.HasSuffix(found.Files[0].Name, ".log") {

@@ -12,7 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// This file writes the replay command of a bug's page. The page may be pasted into an issue, so its command leaves the programs to the reader.
+// This file writes the replay command on a bug's page. The page may be pasted into a bug report, so the command has placeholders instead of the paths
+// of the servers.
 
 var (
 	// mixesServers matches the line of a case or a trace that puts nodes of the reference into the cluster.

@@ -19,8 +19,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// Pair judges sheets (generated cases with many inputs) for two builds as `run --new` does: it learns their noise, and repeats them without a step
-// that has ended them. It is safe for concurrent use.
+// Pair judges sheets (generated cases with many inputs) for two builds, as `run --new` does. It learns what varies in a sheet, and repeats the sheet
+// without any step that has ended it early. It is safe for concurrent use.
 type Pair struct {
 	cfg       runner.Config
 	baseline  *baseline.Baseline
@@ -55,8 +55,8 @@ type judged struct {
 	outcome outcome.Outcome
 }
 
-// Judge runs a sheet and rules on it. It returns a candidate for each step in which a side has failed or that bears on the exit code, and
-// counts the other steps.
+// Judge runs a sheet and rules on it. It returns a candidate for each step that would fail the campaign, or that has an inherited or fixed failure.
+// counts has the outcomes of the other steps.
 func (p *Pair) Judge(ctx context.Context, c *scenario.Case, seed uint64) (counts outcome.Counts, found []Candidate) {
 	began := time.Now()
 	res := runner.Decide(ctx, c, p.seeded(seed), func(key string) bool {
@@ -95,7 +95,8 @@ func (p *Pair) Judge(ctx context.Context, c *scenario.Case, seed uint64) (counts
 	return counts, found
 }
 
-// Needs returns how much time must be left for a sheet to begin. A sheet that is cut short has differences whose noise is not learned yet.
+// Needs returns how much time must be left for a sheet to begin. A sheet that is cut short would report differences that further runs would have shown
+// to be noise.
 func (p *Pair) Needs() time.Duration {
 	const least, most = 12 * time.Second, 30 * time.Second
 	p.mu.Lock()
@@ -113,7 +114,7 @@ func (p *Pair) seeded(seed uint64) runner.Config {
 	return cfg
 }
 
-// narrow returns a result that ends with one of its steps and shows nothing else, and the cause of that step.
+// narrow returns a copy of res that ends with the step at the given index and fails only there, and the cause of that step.
 func (p *Pair) narrow(c *scenario.Case, res *verdict.Result, at int) (*verdict.Result, named) {
 	out := judge.Isolate(res, at)
 	if causes := name(p.baseline, c, out); causes != nil {

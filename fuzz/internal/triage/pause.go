@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
-// A failure that may be new in one of two builds takes dozens of reruns, and decides the exit code. Its fuzzer pauses for it. So it does for
-// the reduction of a bug that is about to be announced.
+// A failure that may be new in one of two builds takes dozens of reruns, and decides the exit code. So its fuzzer pauses the search during the trial.
+// The search also pauses for the reduction of a bug that is about to be announced.
 
 // pauseLog records the calls of [PauseSearch] for one source.
 type pauseLog struct {
@@ -20,7 +20,7 @@ type pauseLog struct {
 	total, longest time.Duration
 }
 
-// PauseSearch keeps the source of ctx from beginning episodes, until resume is called.
+// PauseSearch keeps the fuzzer that ctx belongs to from beginning episodes, until resume is called.
 func PauseSearch(ctx context.Context) (resume func()) {
 	s, began := sourceIn(ctx), time.Now()
 	p := &s.pauses
@@ -47,7 +47,7 @@ func pauseIfUnannounced(ctx context.Context, b *tracker.Bug) (resume func()) {
 	return PauseSearch(ctx)
 }
 
-// AwaitResume returns once the source of ctx is not paused, or ctx ends. It is for an episode that may report many failures.
+// AwaitResume waits until the search of the fuzzer that ctx belongs to is not paused, or ctx ends. It is for an episode that may report many failures.
 func AwaitResume(ctx context.Context) {
 	s := sourceIn(ctx)
 	s.await(ctx, func() bool { return !s.isPaused() })
@@ -57,15 +57,16 @@ func (s *Source) isPaused() bool {
 	return s.pauses.active > 0 && !s.limits.KeepSearching || s.awaitsVerdict()
 }
 
-// Examining says that an engine has seen something, and is working on it before it submits a candidate. done ends that.
+// Examining tells the queue that an engine has seen something, and is still working on it before it submits a candidate. The engine calls done when it
+// has finished.
 func Examining(ctx context.Context) (done func()) {
 	s := sourceIn(ctx)
 	s.queue.update(func() { s.examining++ })
 	return func() { s.queue.update(func() { s.examining-- }) }
 }
 
-// AwaitVerdicts waits if the first finding ends the campaign of ctx, and something that may be one has no verdict yet. It is for an episode
-// of many parts, which calls it before each.
+// AwaitVerdicts matters only with --fail-fast, where the first finding ends the campaign. It then waits until everything that the fuzzer has seen so
+// far has a verdict. An episode of many parts calls it before each part.
 func AwaitVerdicts(ctx context.Context) {
 	s := sourceIn(ctx)
 	s.await(ctx, func() bool { return !s.awaitsVerdict() })

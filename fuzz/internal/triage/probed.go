@@ -27,14 +27,14 @@ type Pending struct {
 	found []Candidate
 }
 
-// Add keeps some candidates.
+// Add stores candidates until the next call of Take.
 func (p *Pending) Add(found ...Candidate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.found = append(p.found, found...)
 }
 
-// Take returns each candidate once.
+// Take returns the stored candidates, and forgets them.
 func (p *Pending) Take() (found []Candidate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -51,7 +51,7 @@ type ProbeInput struct {
 	Steps        int
 }
 
-// AddProbe keeps a candidate for a target that is to blame for the result of a probe, or that has stalled on its input.
+// AddProbe stores a candidate if the probe of the clock has blamed the target, or if the target has stalled on the probe's input.
 func (p *Pending) AddProbe(got virtual.Probed, in ProbeInput) {
 	t := &turnless{ProbeInput: in, why: got.Target, duty: judge.TakeTurns, began: time.Now()}
 	if !got.Blamed {
@@ -70,7 +70,7 @@ type turnless struct {
 	began time.Time
 }
 
-// Cause has the reason, so that a baseline which accepts one does not accept a crash.
+// Cause names the failure together with its reason, so that a baseline which accepts one reason does not also accept a crash.
 func (t *turnless) Cause() cause.Cause {
 	const cannot = clock.CannotTakeTurns
 	why := safetext.Line(t.why.Error())

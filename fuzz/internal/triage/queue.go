@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 )
 
-// Queue has all the work of triage in one campaign, whichever fuzzer it comes from. It outlives the turns of those fuzzers.
+// Queue has all the work of triage in one campaign, whichever fuzzer it comes from. A task may still run after its fuzzer's turn has ended.
 //
 // Invariant: tasks start in order of priority as soon as their [Source] may start them, and every task runs exactly once. A campaign that
 // runs out of time cancels the context of its tasks, which then file what they have.
@@ -27,14 +27,14 @@ type task struct {
 	// key is equal for the hits of one bug. They run one at a time unless concurrent is set, because the first may settle the others.
 	key        string
 	concurrent bool
-	// onEngine is set if it runs on servers that the engine already has, and so needs no worker.
+	// onEngine is set if the task runs on servers that the engine already has, and so needs no worker.
 	onEngine bool
-	// isEpisode is set if it occupies an episode slot until it has ended.
+	// isEpisode is set if the task counts against the limit on concurrent episodes until it has ended.
 	isEpisode bool
-	// inherited is set if its input triggers a known bug of Redis.
+	// inherited is set if the task's input triggers a known bug of Redis. Such a task runs after the others.
 	inherited bool
 	severity  cause.Severity
-	// run gets the number of other keys among the source's waiting tasks.
+	// run does the work. backlog is the number of other keys among the source's waiting tasks, by which the task shortens its reduction.
 	run func(backlog int)
 }
 
@@ -65,7 +65,7 @@ func (t *task) waitsForItsKey() bool {
 	return t.key != "" && !t.concurrent && t.source.running[t.key] > 0
 }
 
-// hasWorkerFor always grants a source its first worker, so that no fuzzer can starve another.
+// hasWorkerFor reports whether a task of s may start now. A source always gets its first worker, so that no fuzzer can starve another.
 func (q *Queue) hasWorkerFor(s *Source) bool {
 	return s.workers == 0 || s.workers < s.limits.Workers && q.workers < sharedWorkers*s.limits.Workers
 }
@@ -101,12 +101,12 @@ func (q *Queue) add(t *task) {
 	})
 }
 
-// waitingOf requires q.mu.
+// waitingOf returns the waiting tasks of s. q.mu must be held.
 func (q *Queue) waitingOf(s *Source) []*task {
 	return slices.DeleteFunc(slices.Clone(q.waiting), func(t *task) bool { return t.source != s })
 }
 
-// start requires q.mu.
+// start takes t off the waiting list, and runs it in a goroutine. q.mu must be held.
 func (q *Queue) start(t *task) {
 	q.waiting = slices.DeleteFunc(q.waiting, func(other *task) bool { return other == t })
 	backlog := map[string]bool{}

@@ -19,7 +19,7 @@ type reruns struct {
 	plan  confirm.Plan
 	// ofReference is set if the reference is accused, so that the controls run on the target.
 	ofReference bool
-	// mayEndEarly is set if a run can end before the place of the failure. It is then no evidence that its side survives.
+	// mayEndEarly is set if a run can end before the place of the failure. Such a run is no evidence that its side survives the input.
 	mayEndEarly bool
 }
 

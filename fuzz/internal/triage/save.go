@@ -22,14 +22,16 @@ import (
 
 // This file is the one way in which a finding becomes a group with a folder, whatever its input: identify, apply the baseline, track and publish.
 
-// identify gives a group the name of its cause, which it returns, and the origin of its first hit.
+// identify sets a group's cause and title, and the seed and episode of its first hit. It returns the cause as the group names it, which may have a
+// prefix such as "unconfirmed".
 func (g *Group) identify(c cause.Cause, origin Candidate, res *verdict.Result) cause.Cause {
 	c = g.named(c)
 	g.Kind, g.Cause, g.Title, g.Digest, g.Seed, g.Episode = c.Kind, c.Key(), c.Title, res.OutputDigest, origin.Seed, origin.Episode
 	return c
 }
 
-// applyBaseline says why a group is accepted, if it is. A baseline that is being updated first gets the parts of its cause.
+// applyBaseline sets g.Known to the reason why the baseline accepts the group, if it does. With --update-baseline, the parts of the group's cause are
+// first added to the baseline.
 func (t *Triage) applyBaseline(g *Group, parts []verdict.Cause) {
 	if g.Learnable() && !(t.reference == refkind.OtherBuild && g.Ruling.IsInherited()) {
 		for _, p := range parts {
@@ -51,7 +53,8 @@ func reasonToAccept(b *baseline.Baseline, parts []verdict.Cause) (reason string)
 	return reason
 }
 
-// rejudge applies the current baseline to a group that has no case at hand: one from before a resume, or that of a subject.
+// rejudge applies the current baseline to a group by its cause alone. It is for a group without a case: one that was restored by --resume, or one that
+// a [Subject] has produced.
 func (t *Triage) rejudge(g *Group) {
 	neverAccepted := g.Kind != Divergence && g.Kind != Invariant
 	if t.opts.Baseline == nil || g.Bug != "" || neverAccepted {
@@ -61,7 +64,8 @@ func (t *Triage) rejudge(g *Group) {
 	t.applyBaseline(g, []verdict.Cause{{Key: key, General: g.General, Title: g.Title}})
 }
 
-// excuseBug marks a group as known if it matches a bug of the reference. For a build that was not recorded, the target must have been asked.
+// excuseBug marks a group as known if it matches a known bug of the reference. If the reference's build was never recorded, the target must first have
+// been tried on the same input.
 func (t *Triage) excuseBug(g *Group) {
 	if g.Bug != "" && !(t.opts.Unrecorded && g.Ruling == outcome.ReferenceFails) {
 		g.Known = knownBug + g.Bug
@@ -71,8 +75,8 @@ func (t *Triage) excuseBug(g *Group) {
 // knownBug begins the reason of a group that a bug of the reference excuses.
 const knownBug = "a known bug of the reference: "
 
-// publish counts a hit of a group. A group that is not old gets a folder, which is named after a cause, and becomes visible. files returns what
-// goes into that folder, and sets the group's Path and Replay.
+// publish counts a hit of the group that full describes. If that group exists already, old is set. Otherwise it gets a folder, named after the cause
+// c, and is announced. files returns what goes into that folder, and sets the group's Path and Replay.
 func (t *Triage) publish(full Group, c cause.Cause, res *verdict.Result, files func(*Group) ([]evidence.File, error)) (g *Group, old bool, _ error) {
 	if g, old = t.reserve(full); old {
 		return g, true, nil
@@ -91,7 +95,7 @@ func (t *Triage) publish(full Group, c cause.Cause, res *verdict.Result, files f
 	return g, false, nil
 }
 
-// announce makes a reserved group visible.
+// announce fills a reserved group from full, adds it to [Triage.Groups], and calls OnGroup.
 func (t *Triage) announce(g *Group, full Group, res *verdict.Result) {
 	t.announcing.Lock()
 	defer t.announcing.Unlock()

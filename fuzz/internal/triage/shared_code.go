@@ -15,18 +15,19 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/packettext"
 )
 
-// This file turns the faults of the code that slotdiff shares with the bundled node into findings. They have occurred in this process, so there
-// is nothing to confirm, and no reference can have them too.
+// This file turns bugs in the code that slotdiff shares with the bundled node into findings, such as a panic in the bus codec. Such a bug has occurred
+// in this very process, so there is nothing to confirm, and no reference can have it too.
 
-// FileCodecFaults files the faults of the codec that have occurred so far. Those of the node's core wait for [Triage.Close], because the target may
-// yet show them with a reduced input.
+// FileCodecFaults files the bugs of the codec that have occurred so far. Bugs of the node's core wait for [Triage.Close], because the target may still
+// show the same bug with a reduced input.
 func FileCodecFaults(t *Triage) error {
 	return t.fileFaults(func(f *guard.Bug) bool { return !f.Stateful })
 }
 
 var kindOfFault = map[guard.Kind]Kind{guard.Panic: TargetCrash, guard.Loop: TargetHang, guard.Wrong: Invariant}
 
-// fileFaults files the faults that wanted selects, or all if it is nil. It leaves them to the command if findings are not saved.
+// fileFaults files the bugs of shared code that wanted selects, or all of them if wanted is nil. If findings are not saved, it leaves the bugs for the
+// command to report.
 func (t *Triage) fileFaults(wanted func(*guard.Bug) bool) error {
 	if t.opts.Dir == "" || !guard.Pending() {
 		return nil

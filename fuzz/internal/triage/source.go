@@ -10,16 +10,17 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// Source connects the search of one fuzzer with the [Queue]. It submits the candidates, and holds episodes back while they pile up, so
+// Source connects the search of one fuzzer with the [Queue]. It submits the fuzzer's candidates, and delays new episodes while candidates pile up, so
 // that little is left to confirm when the time is up. A search never waits for the tasks of another source.
 type Source struct {
 	queue  *Queue
 	triage *Triage
 	limits Limits
 
-	// pending counts its waiting and running tasks, workers the tasks that occupy a worker, and episodes the occupied episode slots.
+	// pending counts the source's waiting and running tasks, and workers those that occupy a worker. episodes counts the running episodes, and the
+	// tasks that count as one.
 	pending, workers, episodes int
-	// running counts its tasks by key, and finished has the keys of those that have ended.
+	// running counts the source's running tasks by key. finished has the keys of the tasks that have ended.
 	running  map[string]int
 	finished map[string]bool
 	pauses   pauseLog
@@ -33,15 +34,16 @@ type Limits struct {
 	Workers, Episodes int
 	// Serial makes [Source.Submit] wait until the candidate is filed.
 	Serial bool
-	// KeepSearching admits episodes in spite of [PauseSearch].
+	// KeepSearching lets episodes begin even during a [PauseSearch].
 	KeepSearching bool
-	// UntilFinding holds the search back while anything that it has seen awaits a verdict, because the first finding ends the campaign.
+	// UntilFinding pauses the search while anything that it has seen awaits a verdict. It is for --fail-fast, where the first finding ends the
+	// campaign.
 	UntilFinding bool
 	// ReduceUntil is when the last reduction must end. It may be zero.
 	ReduceUntil time.Time
 }
 
-// NewSource returns a source whose candidates t files.
+// NewSource returns a source that hands its candidates to t.
 func (q *Queue) NewSource(t *Triage, l Limits) *Source {
 	return &Source{queue: q, triage: t, limits: l, running: map[string]int{}, finished: map[string]bool{}}
 }
@@ -59,8 +61,8 @@ func sourceIn(ctx context.Context) *Source {
 	return NewQueue().NewSource(nil, Limits{Workers: 1, Episodes: 1})
 }
 
-// Submit counts a candidate as a hit of an earlier finding or a known bug, or else queues it. search ends with the last search of the
-// campaign. filed is called once; known is set for the hit of a known bug, which has no group.
+// Submit counts a candidate as a hit of an earlier finding or a known bug, or else queues it. The context search ends when the campaign stops
+// searching. filed is called once, when triage has finished with the candidate; known is set for a hit of a known bug, which has no group.
 func (s *Source) Submit(ctx, search context.Context, c Candidate, filed func(known bool, err error)) {
 	known, screenErr := s.triage.Screen(ctx, search, &c)
 	if known || s.triage.Count(c) {
@@ -83,7 +85,7 @@ func (s *Source) Submit(ctx, search context.Context, c Candidate, filed func(kno
 	}
 }
 
-// reductionBudget shares the time among the waiting candidates, so that all are at least confirmed.
+// reductionBudget returns the time for the next reduction. The more candidates wait, the shorter it is, so that each of them is at least confirmed.
 func (s *Source) reductionBudget(backlog int) time.Duration {
 	left := 2 * cmp.Or(s.triage.opts.ReduceBudget, reduce.DefaultBudget)
 	if until := s.limits.ReduceUntil; !until.IsZero() {
@@ -123,8 +125,8 @@ func (s *Source) await(ctx context.Context, ready func() bool) {
 	s.queue.updateWhen(func() bool { return ready() || ctx.Err() != nil }, func() {})
 }
 
-// hasBacklog reports whether triage has fallen behind: a task finds no worker, or too many wait for their key.
-// Tasks behind the first with their key will probably only be counted.
+// hasBacklog reports whether triage has fallen behind: a task finds no worker, or too many tasks wait for another with the same key. Those count only
+// once a task with their key has finished, because until then they will probably turn out to be mere hits.
 func (s *Source) hasBacklog() bool {
 	inLine := 0
 	for _, t := range s.queue.waitingOf(s) {
@@ -139,8 +141,9 @@ func (s *Source) hasBacklog() bool {
 	return inLine > s.longestLine()
 }
 
-// longestLine is how many tasks may wait for their key while the search goes on. They run one at a time, so to wait for them leaves the machine idle.
-// None may if a deadline could leave them unconfirmed, unless they can then wait for the next night.
+// longestLine returns how many tasks may wait for another with the same key while the search goes on. Such tasks run one at a time, so pausing the
+// search for them leaves the machine idle. It returns zero if a deadline could leave them unconfirmed, unless --bugs lets them wait for the next
+// campaign.
 func (s *Source) longestLine() int {
 	waitsForNextNight := s.triage.bugs.IsStored() && s.triage.reference != refkind.OtherBuild
 	if s.limits.ReduceUntil.IsZero() || waitsForNextNight {
@@ -149,8 +152,8 @@ func (s *Source) longestLine() int {
 	return 0
 }
 
-// maxEpisodes is lower during the reduction of a failure that has yet to be filed. That is a long chain of runs, each of which would otherwise
-// wait behind dozens of episodes.
+// maxEpisodes returns how many episodes may run at once. The limit is lower while a failure that is not filed yet is being reduced. A reduction is a
+// long chain of runs, each of which would otherwise wait behind dozens of episodes.
 func (s *Source) maxEpisodes() int {
 	const slowdown = 6
 	if s.triage.failures.reductions.Load() > 0 {

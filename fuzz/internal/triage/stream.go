@@ -13,15 +13,15 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// This file confirms what an engine has seen in a stream of packets or commands. The trials run on the engine's own servers, because a case
-// sends at another pace and may not have the same race. The engine puts the [Answer] into its candidate, so that nothing is asked twice.
+// This file confirms what an engine has seen in a stream of packets or commands. The trials run on the engine's own servers, because a case sends at
+// another pace and may not have the same race. The engine puts the [Answer] into its candidate, so that the reference need not be tried again.
 
 // Answer is what an engine has seen the reference do with an input.
 type Answer struct {
-	// Tally and Trials are those of the judge, if the engine has had a trial of a failure.
+	// Tally and Trials have the judge's ruling and samples, if the engine has run a trial of the failure.
 	judge.Tally
 	Trials outcome.Trials
-	// OnBoth is set instead if the reference has failed in the same way in one run. That is a sample, and no ruling.
+	// OnBoth is set if there was no trial, but the reference has failed in the same way in one run. That is only a sample, not a ruling.
 	OnBoth bool
 	// Varies is set for a difference if the reference gives the target's answer too.
 	Varies bool
@@ -32,7 +32,8 @@ type Answer struct {
 // IsInherited reports whether the judge has ruled the failure inherited. a may be nil.
 func (a *Answer) IsInherited() bool { return a != nil && a.Ruling == judge.Inherited }
 
-// HangOfBoth is the answer for a stream on which both builds have hung. A campaign compares their rates on its case. A gate spends no reruns on it.
+// HangOfBoth returns the answer for a stream on which both builds have hung. In a campaign, the stream's case then gets a trial that compares how
+// often each build hangs. A gate has no time for that, and counts the hang as inherited.
 func HangOfBoth(inGate bool) *Answer {
 	if inGate {
 		return &Answer{Tally: seenOnBoth(failure.Hang).Tally}
@@ -51,7 +52,7 @@ func Overloads(kind refkind.Kind, runReference, runTarget func() Solo) bool {
 	return judge.Overloads(kind, runReference, runTarget)
 }
 
-// Stream is a stream of packets or commands that has shown something.
+// Stream is a stream of packets or commands that has shown a failure or a difference.
 type Stream struct {
 	Input subject.Repeatable
 	// Place names the failure, or the answer that differs.
@@ -71,9 +72,9 @@ func (s Stream) try(ctx context.Context, key string, in judge.Input, o judge.Obs
 type StreamFailure struct {
 	Kind      Kind
 	Signature failure.Signature
-	// Compared is set if the reference has got the stream too, and OnBoth if it has failed in the same way.
+	// Compared is set if the reference was sent the stream too. OnBoth is set if the reference has then failed in the same way.
 	Compared, OnBoth bool
-	// Repeated is set if the stream has the trigger of an earlier failure with the signature.
+	// Repeated is set if an earlier failure had the same signature, and this stream contains its trigger.
 	Repeated bool
 	// Shrink returns a smaller stream with the signature of its failure. The stream is nil if nothing was reduced.
 	Shrink func() (subject.Repeatable, failure.Signature)
@@ -81,8 +82,8 @@ type StreamFailure struct {
 	Announce func()
 }
 
-// ExamineFailure confirms a failure, and has it shrunk unless it is inherited. reduced says whether the shrunk stream replaces the original.
-// The answer is nil if the reference has yet to be asked, which then happens with the candidate's case.
+// ExamineFailure confirms a failure, and has its stream shrunk unless the failure is inherited. reduced says whether the shrunk stream replaces the
+// original. answer is nil if the reference still has to be tried, which triage then does with the candidate's case.
 func (s Stream) ExamineFailure(ctx context.Context, r register.Register, f StreamFailure) (answer *Answer, reduced bool) {
 	if plan := s.planFor(confirm.Packets, classOfFailure(f.Kind)); plan.NeedsRuns() && f.needsTrial() {
 		answer = s.tryFailure(ctx, r, f, plan)
@@ -132,14 +133,14 @@ func (s Stream) tryFailure(ctx context.Context, r register.Register, f StreamFai
 	return &Answer{Tally: trial.Tally, Reference: trial.OfOtherSide(), Trials: trial.Saved()}
 }
 
-// SeenOnBoth is the answer for a fixed input on which both builds have just failed with one cause. It is not rerun: a fork of Redis has dozens
-// of these, and a server that hangs may take a processor for ten seconds in each run.
+// SeenOnBoth returns the answer for a fixed input on which both builds have just failed with the same cause. The input is not rerun: a fork of Redis
+// has dozens of such failures, and a server that hangs may take a processor for ten seconds in each run.
 func SeenOnBoth(own cause.Cause) *Answer {
 	return &Answer{Tally: seenOnBoth(failure.Invariant(own.Core)).Tally}
 }
 
-// ExamineDifference returns nil unless the reference gives the target's answer too. vanished is set if a complete trial has ruled the difference
-// rare, and no rerun has shown it. parallel is how many runs may go on at once.
+// ExamineDifference reruns a stream in which the answers target and reference differ. It returns nil unless the reference sometimes gives the target's
+// answer too. vanished is set if a complete trial has never shown the difference again. parallel is how many runs may go on at once.
 func (s Stream) ExamineDifference(ctx context.Context, target, reference []string, parallel int) (_ *Answer, vanished bool) {
 	plan := s.planFor(confirm.Packets, confirm.Difference)
 	in := reruns{input: s.Input, plan: plan}.forJudge()
@@ -153,7 +154,8 @@ func (s Stream) ExamineDifference(ctx context.Context, target, reference []strin
 	return nil, trial.Ruling == judge.Rare && !trial.OutOfTime && trial.Hits == 0
 }
 
-// SeenOnce notes that no rerun of a stream has shown the difference of its candidate. If its case does not either, the difference is rare.
+// SeenOnce notes that no rerun of a stream has shown the candidate's difference. If the candidate's case does not show it either, the difference
+// counts as rare.
 func SeenOnce(c *Candidate) { c.seenOnce = true }
 
 // StreamReplies is a difference or a failure in the replies to a stream of commands.
@@ -166,13 +168,13 @@ type StreamReplies struct {
 	TargetCrashed bool
 	// ReferenceBug is set if the reference's answer is that of a known bug, and the target has given no error.
 	ReferenceBug bool
-	// Shrink replays the stream, and reduces it if that is a hit. The target's run is complete if the replay got to its end in time. The
-	// reference's has its failure in any replay so far.
+	// Shrink replays the stream, and reduces it if the replay shows the same again. target.Complete is set if the replay got to its end in time.
+	// reference has the reference's failure from any replay so far.
 	Shrink func() (target, reference subject.Run)
 }
 
-// ExamineReplies has a stream of commands shrunk, unless the reference stalls on it too. It returns nil unless the replays show that the
-// reference varies, or crashes as the target did. knownBug says that the stream is only to be counted as a hit of the reference's bug.
+// ExamineReplies has a stream of commands shrunk, unless the reference stalls on it too. It returns nil unless the replays show that the reference
+// varies, or that it crashes as the target did. If knownBug is set, the stream only counts as a hit of a known bug of the reference.
 func (s Stream) ExamineReplies(ctx context.Context, r StreamReplies) (_ *Answer, knownBug bool) {
 	if r.QuickStall && s.referenceStalls(ctx, confirm.BlockedCommands) {
 		return &Answer{Varies: true}, false

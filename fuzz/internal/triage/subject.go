@@ -21,21 +21,22 @@ import (
 type Subject interface {
 	// Cause names the fault.
 	Cause() cause.Cause
-	// Investigate reruns the subject at least the given number of times. It stops reducing when reducing ends, and returns what it has when ctx does.
+	// Investigate reruns the subject at least the given number of times. It stops reducing when the context reducing ends, and returns what it has so
+	// far when ctx ends.
 	Investigate(ctx, reducing context.Context, times int) (*Investigation, error)
 }
 
 // Investigation is the result of [Subject.Investigate].
 type Investigation struct {
-	// Group is what [Ruled] returns, with Steps, Reduction, Bug and what [Group.Rule] sets.
+	// Group has the counts from [Ruled] and the ruling from [Group.Rule], and its Steps, Reduction and Bug are set. Triage fills in the rest.
 	Group Group
-	// Result is for the log.
+	// Result is the entry for the campaign's log.
 	Result *verdict.Result
 	// Files go into the finding's directory. The first is the one to replay.
 	Files []evidence.File
-	// Replay returns the command that replays that file.
+	// Replay returns the command that replays the first of Files, given the path at which that file was saved.
 	Replay func(path string) string
-	// Bug is the subject for a collection, with its id if it has been filed. If it is nil, it is made from the files.
+	// Bug describes the subject for the collection of bugs, with its id if it has been filed. If Bug is nil, triage makes one from Files.
 	Bug *tracker.Bug
 }
 
@@ -79,7 +80,8 @@ func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) 
 	return t.publishOrShorten(ca, found)
 }
 
-// publishOrShorten publishes an investigation whose group is complete. If the group is old, it may get the new files.
+// publishOrShorten publishes an investigation whose group is filled in. If that group exists already, it gets the new files only if their input is
+// much shorter.
 func (t *Triage) publishOrShorten(ca cause.Cause, found *Investigation) (*Group, error) {
 	found.Result.Seed = found.Group.Seed
 	g, old, err := t.publish(found.Group, ca, found.Result, func(g *Group) ([]evidence.File, error) {

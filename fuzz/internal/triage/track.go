@@ -36,14 +36,14 @@ func enterKnown(r register.Register, b *tracker.Bug, failures []*tracker.Bug) {
 	}
 }
 
-// mayHaveShipped reports whether the replay of a filed bug also runs on the reference. Once the reference has the bug too, its stack must no longer
-// excuse an input on which only the target fails.
+// mayHaveShipped reports whether the replay of a filed bug also runs on the reference, to learn whether the bug has reached that build by now. Once
+// the reference has the bug too, the bug's stack must no longer excuse an input on which only the target fails.
 func (t *Triage) mayHaveShipped(b *tracker.Bug, attempt int) bool {
 	ofTargetAlone := tracker.IsFiled(b) && b.Inherited != tracker.Yes && b.Signature != ""
 	return t.reference == refkind.OtherBuild && ofTargetAlone && attempt == 0
 }
 
-// asFiled returns a trial as the campaign takes it, with or without a stored collection.
+// asFiled returns the trial as this campaign counts it. With --bugs, less proof is needed; see [judge.Trial.ForCollection].
 func (t *Triage) asFiled(trial judge.Trial) judge.Trial {
 	if t.bugs.IsStored() {
 		return trial.ForCollection()
@@ -61,8 +61,8 @@ func (t *Triage) counts(g *Group) bool {
 	return t.reference.ExitPolicy().Exit(g.Outcome()) == outcome.ExitDifferent && !g.Kind.OfOracle()
 }
 
-// track gives a group its page, and files its bug in a stored collection unless it is filed. A hit of an open bug is a duplicate. It
-// returns the files that the bug adds to the group's folder.
+// track gives a group its page, and with --bugs files its bug in the collection, unless that is done already. A hit of an open bug is ruled a
+// duplicate. track returns the files that the bug adds to the group's folder.
 func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 	if g.Kind.OfOracle() {
 		return nil
@@ -101,8 +101,8 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 	return found.Files()
 }
 
-// mayWaitForReduction reports whether a new bug with a long reproducer is left for the next campaign to announce. A regression between two builds
-// must fail the change that brings it.
+// mayWaitForReduction reports whether a new bug with a long reproducer may be left for the next campaign to reduce and announce. That needs --bugs. It
+// is never so between two builds, because a regression must fail the change that brings it.
 func (t *Triage) mayWaitForReduction() bool {
 	return t.bugs.IsStored() && t.reference != refkind.OtherBuild
 }
@@ -130,7 +130,8 @@ func (t *Triage) isUnprovenHit(g *Group, found *tracker.Bug) bool {
 	return g.Outcome() == outcome.Unconfirmed && found.Signature.HasStack() && t.match(*found) != nil
 }
 
-// isOpenBug reports whether a finding has the row, or the symptom and the trigger, of a stored bug. It then needs no trial and no reduction.
+// isOpenBug reports whether a finding is a stored bug: it has the same row in the table of known bugs, or the same symptom and trigger. Such a finding
+// needs no trial and no reduction.
 func (t *Triage) isOpenBug(f *finding) bool {
 	if !t.bugs.IsStored() || f.cause.Kind.OfOracle() {
 		return false
@@ -145,7 +146,7 @@ func (t *Triage) isOpenBug(f *finding) bool {
 	return f.open != nil
 }
 
-// withTrigger completes a bug that was made from a file alone.
+// withTrigger returns a bug that was read from a file alone, with the trigger that its input shows.
 func (t *Triage) withTrigger(b *tracker.Bug) *tracker.Bug {
 	if replayer := t.Bench(); b.Trigger == nil && replayer.Takes(b) {
 		read, _ := replayer.Read(t.running, b.Kind.File(), b) // the next review reports an error

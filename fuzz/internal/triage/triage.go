@@ -66,18 +66,19 @@ type Candidate struct {
 	// Seed is the campaign's seed and Episode the episode's index. The seed also determines the IDs of the case's puppets.
 	Seed    uint64
 	Episode int
-	// Again is set if the engine has reported the note before, and has not shrunk this case. It is not run if the note is confirmed.
+	// Again is set if the engine has reported the same note before, and so has not shrunk this case. If that note is confirmed, the case is only
+	// counted.
 	Again bool
-	// Undefined is set if Redis leaves the input's effect undefined. Then only a failure of the oracle counts, not a difference.
+	// Undefined is set if Redis leaves the input's effect undefined. A different answer then does not count; only a failure of the reference does.
 	Undefined bool
 	// Small is set if the engine has shrunk the case. Its reduction then gets at most SmallBudget.
 	Small bool
-	// Result is what the engine saw when it ran this very case, or nil. It replaces the first run. A Small case with a Result is not
-	// reduced.
+	// Result is what the engine saw when it ran this very case, or nil. Triage uses it in place of its own first run. A Small case with a Result is
+	// not reduced.
 	Result *verdict.Result
 	// Key is the key of the cause, if the engine knows it. It decides which candidate is confirmed first.
 	Key string
-	// Part, if not nil, is a part of Case that may show the same by itself. The reduction tries it first.
+	// Part, if not nil, is a part of Case that may show the same cause by itself. The reduction tries it first.
 	Part *scenario.Case
 	// Transcript is what each side answered and Log the log of a server that failed, if there is no Result. They are kept with the finding.
 	Transcript, Log string
@@ -85,23 +86,25 @@ type Candidate struct {
 	Report string
 	// Late is set for a failure that is only an overdue reply so far, and must reproduce to count.
 	Late bool
-	// Stable is set if the engine has asked the reference about this very difference, and has not seen it vary. Variation in a run of the case then
-	// does not excuse it.
+	// Stable is set if the engine has rerun the reference for this very difference, and has not seen its answer vary. If the answer varies in a run of
+	// the case, that then does not excuse the difference.
 	Stable bool
-	// Asked is set if the engine has given the reference the input on which the target failed. After a trial it is not asked again.
+	// Asked is what the reference did when the engine sent it the input on which the target failed. It is nil if the engine has not. If the engine has
+	// run a trial, triage does not try the reference again.
 	Asked *Answer
-	// Failure and Subject, if not nil, are candidates that are not cases. Then only Seed and Episode are used besides them.
+	// Failure and Subject, if not nil, take the place of Case: the failure of a trace or a schedule, or something that has no input. Of the other
+	// fields, only Seed and Episode are then used.
 	Failure *subject.Failure
 	Subject Subject
-	// Mismatch, if not nil, is also a candidate that is not a case.
+	// Mismatch, if not nil, also takes the place of Case. It is an episode in which two builds have answered differently.
 	Mismatch *answers.Mismatch
 	// job is set by [Triage.Screen].
 	job *job
-	// judged is set by a [Pair].
+	// judged is the ruling of a [Pair], if the candidate comes from a sheet.
 	judged *judged
 	// seenOnce is set by [SeenOnce].
 	seenOnce bool
-	// waited is set by [RetryUnclear]; see [judge.Observation].
+	// waited counts the earlier runs of a failure that has waited for this campaign. [RetryUnclear] sets it.
 	waited register.Counts
 }
 
@@ -116,14 +119,15 @@ type Options struct {
 	Probed *runner.Probed
 	// OnlyNew says that failures of the oracle do not count, so that no time is spent on confirming and reducing them.
 	OnlyNew bool
-	// Unrecorded is set if the oracle is not one of the builds that were recorded. The table of bugs then only names its failures.
+	// Unrecorded is set if the reference is not one of the builds that were recorded. The table of known bugs then names its failures, but excuses
+	// none without a run.
 	Unrecorded bool
 	Memory     Memory
 	// FailuresOnly accepts every different answer, so that only crashes, hangs and broken checks count.
 	FailuresOnly bool
 	// Bugs has the known bugs, and gets the new ones. It may be nil.
 	Bugs *tracker.Collection
-	// Engine runs their reproducers, and is nil for an engine that reports cases. Bench, if not nil, takes its place.
+	// Engine replays the reproducers in Bugs. It is nil for an engine that reports cases. Bench, if not nil, replays them instead.
 	Engine subject.Engine
 	Bench  tracker.Replayer
 	// Fuzzer and Build name the engine and the target for a bug's record and page.
@@ -165,7 +169,7 @@ type Triage struct {
 	stop         context.CancelFunc
 
 	opts Options
-	// reference is the kind of the campaign's reference. An engine may run its inputs without that; see [job.inputReference].
+	// reference is the kind of the campaign's reference. An engine may run its inputs without that reference; see [job.inputReference].
 	reference refkind.Kind
 
 	announcing sync.Mutex // orders the calls of OnGroup
@@ -235,7 +239,8 @@ func (t *Triage) Runs() int {
 	return t.runs
 }
 
-// Text is equal for the candidates that count as hits of one bug, and empty for one that is always run. Add serializes candidates with the same text.
+// Text returns a key that is equal for the candidates that count as hits of one bug. It is empty for a candidate that is always run. [Triage.Add]
+// handles candidates with the same key one at a time.
 func (c *Candidate) Text() string {
 	switch _, judged := c.Subject.(interface{ Judged() }); {
 	case judged: // filing it takes no time, and its ruling may differ from that of earlier hits
@@ -276,7 +281,7 @@ func (c *Candidate) isCaseOfItsRow() bool {
 	return row != nil && c.Case.Name() == row.Case
 }
 
-// runSeed returns the seed for the runs of the case: that of the run in which the engine saw it, if there is one.
+// runSeed returns the seed for reruns of the case: the seed of the run in which the engine saw the failure, or else the campaign's.
 func (c *Candidate) runSeed() uint64 {
 	if c.Result != nil {
 		return c.Result.Seed

@@ -23,8 +23,9 @@ type sighter interface {
 	sight(ctx context.Context, b *tracker.Bug, attempt int) (_ *Candidate, complete bool)
 }
 
-// RetryUnclear runs the failures that wait in the collection, until ctx ends. One that shows again is submitted with its runs so far, and submit
-// must call filed once triage has finished with it. RetryUnclear returns the outcomes of the others. Each has an entry until it has an outcome.
+// RetryUnclear reruns the unconfirmed failures that wait in the collection, until ctx ends. A failure that shows again is passed to submit with its
+// runs so far, and submit must call filed once triage has finished with it. RetryUnclear returns the outcomes of the other failures. Each failure has
+// an open entry in entries until it has an outcome.
 func RetryUnclear(ctx context.Context, t *Triage, entries *register.Entries, submit func(c Candidate, filed func())) (others outcome.Tally) {
 	replayer, ok := t.Bench().(sighter)
 	if !ok {
@@ -66,7 +67,8 @@ func entryOf(u tracker.Unclear) register.Entry {
 	return register.Entry{Kind: register.KindWaiting, Input: u.Folder}
 }
 
-// retry returns the first failure in the runs that a waiting input has left, or nil. It counts the others in w.
+// retry gives a waiting input the runs that it has left, and returns its first failure, or nil. It counts in w the runs that complete without a
+// failure.
 func retry(ctx context.Context, replayer sighter, u tracker.Unclear, w *judge.Wait) *Candidate {
 	for attempt := u.Passes; attempt < judge.WaitingRuns; attempt++ {
 		switch c, complete := replayer.sight(ctx, u.Bug, attempt); {
@@ -83,8 +85,8 @@ func retry(ctx context.Context, replayer sighter, u tracker.Unclear, w *judge.Wa
 	return nil
 }
 
-// sight takes any failure of the run: an unconfirmed one may have another symptom each time, as with a corrupt heap. A changed answer takes the
-// runs of two builds, so these say nothing about it.
+// sight replays a waiting input, and accepts any failure of that run: an unconfirmed bug may have another symptom each time, as with a corrupt heap. A
+// changed answer shows only when two builds are compared, so this replay never counts as complete for one.
 func (x inputReplayer) sight(ctx context.Context, b *tracker.Bug, attempt int) (_ *Candidate, complete bool) {
 	run, failures := x.show(ctx, b, attempt)
 	if failures == nil {

@@ -28,14 +28,15 @@ func HasFailed(d oracle.Driver, want failure.Signature) bool {
 	return !want.Vague() && register.BuildOf(d).Has(want)
 }
 
-// logged begins the core of a report that a server has survived.
+// logged begins the cause of a sanitizer's report that the server has survived.
 const logged = "logged "
 
 // noEpisode is the episode of a failure that no episode has reported.
 const noEpisode = -1
 
 // Close submits to the judge the target's failures that no finding covers: those in probes, between episodes and at a server's exit, and those that
-// came up while something else was confirmed or reduced. It also files the faults of the code that slotdiff shares with the bundled node. No call of Add may be running.
+// came up while something else was confirmed or reduced. It also files the bugs of the code that slotdiff shares with the bundled node. No call of Add
+// may be running.
 func (t *Triage) Close() error {
 	var errs []error
 	for rows := t.register.Unruled(); rows != nil; rows = t.register.Unruled() { // a trial may bring up more
@@ -59,8 +60,8 @@ func (t *Triage) tryStray(row register.Row) judge.Trial {
 	return judge.TryRow(t.running, builds, row, plan.Policy(t.opts.Times))
 }
 
-// needsTrial is false for a row that can add nothing to the result. A refusal to start is a failure only if the other of two builds
-// does start. A row is also covered by a finding that fails the campaign and looks the same.
+// needsTrial reports whether a failure in the register could add anything to the result. A server's refusal to start can only if the other of two
+// builds does start. No failure can if a finding that looks the same already fails the campaign.
 func (t *Triage) needsTrial(row register.Row) bool {
 	if row.Signature.Refuses() {
 		return t.reference == refkind.OtherBuild && !t.register.Reference.Has(row.Signature)
@@ -94,7 +95,7 @@ func causeOf(row register.Row) cause.Cause {
 	return c
 }
 
-// saveRow files a row with its trial.
+// saveRow files a failure from the register as a finding, with its trial.
 func (t *Triage) saveRow(row register.Row, trial judge.Trial) error {
 	if row.Signature.Refuses() && trial.Ruling == judge.Inherited {
 		return nil
