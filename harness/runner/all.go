@@ -13,7 +13,7 @@ import (
 // Events are callbacks for a suite's progress. They are called one at a time, and any may be nil.
 type Events suite.Events
 
-// DefaultParallel is [suite.DefaultParallel].
+// DefaultParallel returns how many cases run at once on this machine, given the reference's driver, which may be nil.
 func DefaultParallel(o oracle.Driver) int { return suite.DefaultParallel(o) }
 
 // RunAll runs every case with cfg, at most parallel at a time, as [suite.Run] does.
@@ -46,7 +46,8 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 	return results
 }
 
-// StartingThrough returns a copy of cfg whose servers start through a gate shared with other cases.
+// StartingThrough returns a copy of cfg whose servers wait for starts before they start. Cases that share starts thus limit how many servers start at
+// once.
 func (cfg Config) StartingThrough(starts suite.Gate) Config {
 	cfg.starts = starts
 	return cfg

@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// An invariant that the probe has found broken would fail every case at its first step. So it is set aside while a case runs, and one case
-// of a suite reports it afterwards.
+// An invariant that the probe has found broken on a new node would fail every case at its first step. So a breach of such an invariant is only noted
+// while a case runs, and just one case of the suite fails for it afterward.
 
 // alwaysBroken returns the invariants that the probe has found broken on either side.
 func (cfg Config) alwaysBroken() []failure.Signature {
@@ -27,17 +27,18 @@ func (cfg Config) alwaysBroken() []failure.Signature {
 	}
 }
 
-// breachKind is what one case reports for all. A case in which both builds break an invariant cannot stand for one in which only the
-// target does.
+// breachKind is a broken invariant together with the sides that break it. One case reports each kind for the whole suite. The sides matter, because a
+// case in which both builds break an invariant cannot stand for one in which only the target does.
 type breachKind struct {
 	signature             failure.Signature
 	inReference, inTarget bool
 }
 
-// reporters has the name of the case that reports each kind of breach. That case does so in its reruns too.
+// reporters maps each kind of breach to the name of the case that reports it. The same case also reports that breach in its reruns.
 type reporters struct{ cases sync.Map }
 
-// claim reports whether a case is the one for a kind of breach. Without a suite p is nil, and every case is.
+// claim reports whether the case with this name is the one to report a kind of breach. The first case that asks is. Outside a suite p is nil, and
+// every case reports its breaches.
 func (p *reporters) claim(kind breachKind, name string) bool {
 	if p == nil {
 		return true
@@ -46,8 +47,8 @@ func (p *reporters) claim(kind breachKind, name string) bool {
 	return first == name
 }
 
-// reportBreaches counts the checks that were set aside. If it falls to this case, it fails one step for each invariant that is always broken.
-// An accepted one is noted in every case, because an entry may hold for some cases only.
+// reportBreaches counts the checks that were skipped because their invariant is always broken. For each such invariant that this case is the one to
+// report, it fails one step. A breach that the baseline accepts is noted in every case, because the entry may hold for some cases only.
 func (r *run) reportBreaches() {
 	breaches := r.sides.Breaches()
 	r.res.Facts.Add(outcome.AlreadyBroken, len(breaches))
@@ -77,8 +78,8 @@ func (r *run) isListedBreach(step verdict.Step) bool {
 	return r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, &step)
 }
 
-// markAlwaysBroken marks the causes of a breach. Unless an entry matches them as they are, they lose the command that came before, so that
-// their keys are the same whichever case reports them.
+// markAlwaysBroken marks the causes of a breach as always broken. Unless a baseline entry matches them as they are (listed), their keys lose the
+// command that came before, so that a key is the same whichever case reports it.
 func markAlwaysBroken(causes []verdict.Cause, listed bool) {
 	for i := range causes {
 		causes[i].Subject = causekey.AlwaysBroken
@@ -89,7 +90,8 @@ func markAlwaysBroken(causes []verdict.Cause, listed bool) {
 	}
 }
 
-// withBreaches returns a copy of a step with the faults that were set aside after it, as far as they have a signature.
+// withBreaches returns a copy of a step that has the breaches with the given signature that were noted after that step, and the kind of those
+// breaches.
 func withBreaches(step verdict.Step, signature failure.Signature, breaches []execute.Breach) (verdict.Step, breachKind) {
 	kind := breachKind{signature: signature}
 	with := func(a *verdict.Answer, side verdict.Source) (_ *verdict.Answer, isBroken bool) {

@@ -63,13 +63,15 @@ type Config struct {
 	// its last nodes.conf and most polls of a hold. Its answers are still compared. It does not apply to loose files, which may be
 	// findings of exactly these faults.
 	TrustRecording bool
-	// Substitute is set if Oracle is another patch release of Redis, which runs only because 8.6.3 cannot be had. The target may then
-	// answer a case as that release does, or as recorded.
+	// Substitute is set if Oracle is another patch release of Redis, which runs only because 8.6.3 is not available. The target may then answer a case
+	// as that release does, or as recorded.
 	Substitute bool
-	// Unrecorded is set if Oracle is not a build that was recorded. The matrix then holds cells back only for bugs that it shows.
+	// Unrecorded is not nil if Oracle is not a build that was recorded, so that its version does not say which bugs it has. The matrix then leaves out
+	// only the cells for bugs that Oracle actually shows, which Unrecorded caches.
 	Unrecorded *ShownBugs
-	// Reused, if set, has servers of the oracle's kind that earlier cases may have used. Where TrustRecording applies, it replaces Oracle
-	// in simple cases. If it does not answer as recorded, the case is rerun with Oracle. The target is always fresh.
+	// Reused, if set, starts servers like Oracle's, but may hand out ones that earlier cases have used, which saves time. Where TrustRecording
+	// applies, it replaces Oracle in simple cases. If a reused server does not answer as recorded, the case is rerun with Oracle. The target's servers
+	// are always fresh.
 	Reused oracle.Driver
 	// Explore compares the target with the oracle alone. Expected blocks then serve only as the conditions of wait and hold. If the oracle
 	// itself does not meet such a condition, later steps depend on timing, and the case ends as unknown. Explore needs a live oracle.
@@ -84,11 +86,11 @@ type Config struct {
 	Lie *liar.Fault
 	// Snapshot compares the facts of all nodes after the last step. It needs a live oracle.
 	Snapshot bool
-	// OldChecks leaves out what baselines of formats 1 and 2 know nothing of: facts that only the oracle shows, directives and queries
-	// that only the target refuses, and missing replies in target-only cases.
+	// OldChecks leaves out the checks that are newer than baseline formats 1 and 2: facts that only the oracle shows, directives and queries that only
+	// the target refuses, and missing replies in target-only cases.
 	OldChecks bool
-	// OnlyNew compares two builds, and nothing else: no version and no recording decides, both sides get the same set-up and checks, and a
-	// case goes on past whatever it can. An inherited failure does not stop RunAll.
+	// OnlyNew compares two builds with each other, and with nothing else. No version and no recording decides, both sides get the same set-up and
+	// checks, and a case goes on past a failed step wherever it can. An inherited failure does not stop RunAll.
 	OnlyNew bool
 	// SkipEnd skips the end-of-case invariants, which restart every node.
 	SkipEnd bool
@@ -96,7 +98,8 @@ type Config struct {
 	Again *suite.Retry
 	// FailFast stops RunAll at the first failure that reproduces, or at the first failure if there are no retries.
 	FailFast bool
-	// Probed is what is known about the target. If it is nil, the target is taken to have everything, and set-up steps are like any other.
+	// Probed is what the probe has found out about the target. If it is nil, the target is assumed to have every feature, and a failed set-up step
+	// counts like any other step.
 	Probed *Probed
 	// OnStep, if set, is called after every step, from the goroutine of Run.
 	OnStep func(*verdict.Step)
@@ -109,14 +112,15 @@ type Config struct {
 	inSuite      bool           // [RunAll] runs the case
 	onlyCounts   bool           // the case is repeated for its counters
 	survivesOnly bool           // the case is target-only for this run, and its steps may go unanswered
-	// asked is set if the judge runs the oracle alone. It then gets the checks at the end even if it departs from the recording.
+	// asked is set if the judge runs the oracle alone. The oracle then gets the checks after the last step even if it has departed from the recording.
 	asked          bool
 	despiteMissing bool // see [Probed.TryAnyway]
-	// reporters is nil outside a suite. reportsNoBreach is set in a rerun that only samples a value. See always_broken.go.
+	// reporters says which case of a suite reports an invariant that is always broken; it is nil outside a suite. reportsNoBreach is set in a rerun
+	// that only samples a value, and so reports no such invariant. See always_broken.go.
 	reporters       *reporters
 	reportsNoBreach bool
-	// leftOut are the lines of the steps that two builds repeat a case without, and repeats counts how often they have. judgesEnd is set if
-	// the final state counts even after a difference.
+	// These are for two builds, which repeat a case without the steps that have ended it. leftOut has the lines of those steps, and repeats counts the
+	// repetitions so far. judgesEnd is set if the final state is compared even though a step has differed.
 	leftOut   []int
 	repeats   int
 	judgesEnd bool
@@ -135,22 +139,25 @@ type Proven struct {
 	differing differingKinds
 }
 
-// referenceKind returns what the target is compared with. It follows Oracle, which [Run] removes for a case that needs none.
+// referenceKind returns what the target is compared with. It depends on Oracle, which [Run] sets to nil for a case that needs no live reference.
 func (cfg Config) referenceKind() refkind.Kind { return refkind.Of(cfg.Oracle, cfg.OnlyNew) }
 
-// against returns cfg for a run that belongs to a comparison with that kind of reference, even if only one side runs.
+// against returns cfg for a run that is part of a comparison with the given kind of reference. Even if only one side runs, it must be set up as in
+// that comparison.
 func (cfg Config) against(reference refkind.Kind) Config {
 	cfg.OnlyNew = reference == refkind.OtherBuild
 	return cfg
 }
 
-// trusts reports whether [Config.TrustRecording] applies to an oracle. Another reference than Redis 8.6 gets the same checks as the target,
-// because their commands can change its answers: Valkey lists slots twice in the first CLUSTER NODES after CLUSTER SHARDS.
+// trusts reports whether [Config.TrustRecording] applies to the oracle d, so that checks on it can be skipped. Any reference other than Redis 8.6 gets
+// the same checks as the target, because the commands of those checks can change its answers. For example, Valkey lists slots twice in the first
+// CLUSTER NODES after CLUSTER SHARDS.
 func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
 	return cfg.TrustRecording && cfg.referenceKind() != refkind.OtherBuild && !c.Loose && c.Header.Recorded == d.Identity().Short() && !isForeign(c, d)
 }
 
-// probedTarget reports whether there is a server under test, and its features are known. Of two builds, either is one.
+// probedTarget reports whether the run has a server under test whose features are known. Between two builds, the reference counts as such a server
+// too.
 func (cfg Config) probedTarget() bool {
 	return cfg.Probed != nil && (cfg.Target != nil || cfg.referenceKind() == refkind.OtherBuild || cfg.Probed.Reference != nil)
 }

@@ -21,7 +21,7 @@ import (
 // sampleRuns is how many runs a round of the judge has.
 const sampleRuns = 3
 
-// equip gives the judge the means to run a case on each side alone.
+// equip fills in the functions of trial with which the judge reruns the case c, for example on one side alone or without some steps.
 func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) {
 	cfg.starts, trial.Register = starts, register.Of(cfg.Oracle, cfg.Target)
 	trial.Own = c.Loose || c.Header.Scenario == "" || c.Header.Recorded == ""
@@ -65,7 +65,7 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 	}
 }
 
-// snapshotTrial gives the judge the means to repeat a case up to its final snapshot.
+// snapshotTrial returns the functions with which the judge reruns a case up to and including its final snapshot.
 func (r *run) snapshotTrial() *judge.Case {
 	c, alone := r.cfg.whole(r.c.Case), r.cfg.referenceAlone(r.c.Case)
 	alone.SkipEnd = true
@@ -82,8 +82,8 @@ func (r *run) snapshotTrial() *judge.Case {
 	return trial
 }
 
-// copies returns how many reruns of a case may go on at once. Servers that slotdiff does not start are there only once. Two
-// builds may need dozens of reruns, and apart from the sheets, cases mostly wait.
+// copies returns how many reruns of a case may go on at once. That is one for servers that slotdiff does not start, because they exist only once. Two
+// builds get more, because they may need dozens of reruns, and cases other than sheets mostly wait.
 func (cfg Config) copies(c *scenario.Case) int {
 	for _, d := range []oracle.Driver{cfg.Oracle, cfg.Target} {
 		if _, limited := d.(oracle.Limited); limited {
@@ -100,8 +100,8 @@ func (cfg Config) copies(c *scenario.Case) int {
 	return 2 * sampleRuns
 }
 
-// adoptFailure puts a failure of the target into the result, if a rerun for a fact or a field has had one, and reports whether it did.
-// A crash or a lost write gets its trial whenever it is seen.
+// adoptFailure copies a failure of the target from the reruns of trial into the result, and reports whether there was one. Those reruns were made for
+// a fact or a field, but a crash or a lost write must be judged whenever it is seen.
 func (r *run) adoptFailure(trial *judge.Case) bool {
 	failed, step := trial.OtherFailure(r.res)
 	if failed == nil {
@@ -117,8 +117,8 @@ func (r *run) adoptFailure(trial *judge.Case) bool {
 	return true
 }
 
-// whole returns a copy of a case that sends all that a run on both sides does, the queries of the final snapshot too. Any of its waits may
-// run out.
+// whole returns a copy of a case for a run on one side. The copy sends everything that a run on both sides does, including the queries of the final
+// snapshot. Its deadline is longer, because any of its waits may time out.
 func (cfg Config) whole(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	if last := len(out.Sections) - 1; cfg.takesSnapshots() && !c.Header.TargetOnly && !matrix.IsSheet(c) && last >= 0 {

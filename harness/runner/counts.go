@@ -17,13 +17,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
-// counting compares the counters of two builds over a whole suite. It holds back the results in which one is to be tried.
+// counting compares the counters of two builds, such as those in INFO, over a whole suite. A counter that differs is a suspect. The result of a case
+// with a suspect is held back until reruns have confirmed or dismissed that suspect.
 //
-// Which those are is certain only once all cases have ended. The reruns for the likely ones begin earlier, and the trials use them.
+// Which suspects need a trial is certain only once all cases have ended. The reruns for the likely ones begin earlier, and the trials reuse them.
 type counting struct {
 	cfg       Config
 	admission *suite.Admission
-	// ctx ends the reruns, slots bounds the cases that have them at once, and work waits for those.
+	// ctx ends the reruns. slots limits how many cases are rerun at once, and work waits for those reruns.
 	ctx   context.Context
 	end   context.CancelFunc
 	slots suite.Gate
@@ -34,9 +35,10 @@ type counting struct {
 	events Events
 	survey *counts.Survey
 	held   map[*verdict.Result]*heldCase
-	// unbegun counts the cases that have not started, and trying those that have reruns.
+	// unbegun counts the cases that have not started yet, and trying the cases that are being rerun.
 	unbegun, trying int
-	// These are by family. prepared has those for which one case has reruns enough to confirm a change.
+	// Both maps are keyed by the family of a counter. prepared has the families for which one case already has enough reruns to confirm a change.
+	// confirmed has the changes that the trials have confirmed.
 	prepared  map[string]bool
 	confirmed map[string]changedCount
 }
@@ -44,10 +46,10 @@ type counting struct {
 // heldCase is the case of a result that is held back.
 type heldCase struct {
 	*scenario.Case
-	// trial has the reruns, and is nil before the first. Whoever uses it holds turn.
+	// trial has the reruns of the case, and is nil before the first. turn must be held while trial is used.
 	trial *judge.Case
 	turn  sync.Mutex
-	// tried is set once all its suspects have their rulings.
+	// tried is set once every suspect counter of the case has its ruling.
 	tried bool
 }
 
@@ -56,7 +58,7 @@ type changedCount struct {
 	rates string
 }
 
-// newCounting is for a number of cases. The caller must call conclude.
+// newCounting starts to compare the counters of a suite with the given number of cases. The caller must call conclude.
 func newCounting(ctx context.Context, cfg Config, ev Events, cases, parallel int) *counting {
 	k := &counting{
 		cfg: cfg, admission: suite.NewAdmission(cfg.drivers()), slots: make(suite.Gate, max(1, parallel)), events: ev, unbegun: cases,
@@ -69,7 +71,7 @@ func newCounting(ctx context.Context, cfg Config, ev Events, cases, parallel int
 	return k
 }
 
-// started takes the place of [Events].Started.
+// started notes that a case has begun, and passes the event on to [Events].Started.
 func (k *counting) started(c *scenario.Case) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -79,7 +81,7 @@ func (k *counting) started(c *scenario.Case) {
 	}
 }
 
-// finished takes the place of [Events].Finished.
+// finished adds a result to the survey. It passes the result on to [Events].Finished, unless it has a suspect counter and must be held back.
 func (k *counting) finished(c *scenario.Case, res *verdict.Result) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -97,11 +99,11 @@ func (k *counting) finished(c *scenario.Case, res *verdict.Result) {
 	}
 }
 
-// longCase is the wait from which a case's reruns cost little, but would prolong the suite.
+// longCase is the waiting time from which a case counts as long. Its reruns use little processor time, but would prolong the suite if they began last.
 const longCase = 10 * time.Second
 
-// isDue reports whether the reruns of a case should begin while others run. Most suspects are dismissed or replaced by later cases, so
-// those of a short one wait until the processors begin to idle.
+// isDue reports whether the reruns of a case should begin while other cases still run. Later cases dismiss or replace most suspects, so the reruns of
+// a short case wait until every case has started and the processors begin to idle.
 func (k *counting) isDue(c *scenario.Case) bool {
 	if cap(k.slots) == 1 || k.cfg.copies(c) == 1 {
 		return false
@@ -109,7 +111,8 @@ func (k *counting) isDue(c *scenario.Case) bool {
 	return k.unbegun <= 0 || suite.Waits(c) >= longCase
 }
 
-// suspects returns those of the survey by their results, the simplest first. k.mu is held.
+// suspects returns the survey's suspect counters, grouped by the result in which each is to be tried. order has those results, the simplest first.
+// k.mu is held.
 func (k *counting) suspects() (order []*verdict.Result, suspects map[*verdict.Result][]counts.Suspect) {
 	suspects = map[*verdict.Result][]counts.Suspect{}
 	for _, s := range k.survey.Suspects() {
@@ -121,7 +124,7 @@ func (k *counting) suspects() (order []*verdict.Result, suspects map[*verdict.Re
 	return order, suspects
 }
 
-// release reports some of the results. k.mu is held.
+// release passes the held results that chosen selects on to [Events].Finished, in the order in which they started. k.mu is held.
 func (k *counting) release(chosen func(*verdict.Result) bool) {
 	for _, res := range slices.SortedFunc(maps.Keys(k.held), func(a, b *verdict.Result) int { return a.Started.Compare(b.Started) }) {
 		if !chosen(res) {
@@ -164,7 +167,7 @@ func (k *counting) noteTrying(more int) {
 	}
 }
 
-// prepare makes the reruns that the trials of some suspects will need, for as long as those remain suspects.
+// prepare makes in advance the reruns that the trials of some suspects will need. It stops for a counter that is no longer a suspect.
 func (k *counting) prepare(h *heldCase, suspects []counts.Suspect) {
 	for _, s := range suspects {
 		family := counts.Family(s.Name)
@@ -191,7 +194,8 @@ func (k *counting) isListed(h *heldCase, s counts.Suspect) bool {
 	return k.cfg.Listed != nil && k.cfg.Listed(h.Case, s.In, judge.CountStep(s.Gap))
 }
 
-// conclude tries the suspects once all cases have ended, and reports the remaining results. If the suite was stopped, it tries none.
+// conclude runs the trials of the suspects once all cases have ended, and reports the results that were held back. If the suite was stopped, it runs
+// no trial.
 func (k *counting) conclude(results []*verdict.Result) {
 	defer k.end()
 	if slices.Contains(results, nil) {
@@ -225,7 +229,8 @@ func (k *counting) conclude(results []*verdict.Result) {
 	k.release(func(*verdict.Result) bool { return true })
 }
 
-// try has the suspects of one case ruled on. A crash or a lost write in a rerun gets its own trial, and replaces a result that had passed.
+// try runs the trials for the suspect counters of one case. A crash or a lost write in a rerun gets its own trial, and replaces a result that had
+// passed.
 func (k *counting) try(res *verdict.Result, suspects []counts.Suspect) {
 	ctx, h := k.ctx, k.held[res]
 	c, trial := h.Case, h.trial
@@ -259,11 +264,11 @@ func (k *counting) try(res *verdict.Result, suspects []counts.Suspect) {
 	h.tried = ctx.Err() == nil
 }
 
-// countLag is [Config].Lag in a disturbed rerun.
+// countLag is the longest random delay in the reruns whose timing [Config.countTrial] disturbs.
 const countLag = 40 * time.Millisecond
 
-// countTrial gives the judge the means to repeat a case up to its counters. Every third rerun lags, polls more often and is read late, so
-// that whatever the speed of a build decides varies on the reference too.
+// countTrial returns the functions with which the judge reruns a case and reads its counters. Every third rerun lags, polls more often and is read
+// late. A counter that only depends on the speed of a build then varies on the reference too, and counts as noise.
 func (cfg Config) countTrial(c *scenario.Case) *judge.Case {
 	both := cfg.referenceAlone(c)
 	both.Target, both.Lie, both.Mode, both.Causes, both.SkipEnd, both.onlyCounts = cfg.Target, cfg.Lie, cfg.Mode, cfg.Causes, true, true
@@ -295,7 +300,8 @@ func (r *run) readsCounts(ctx context.Context) bool {
 	return p.Counts != nil
 }
 
-// report adds the confirmed counters to their results. One that differs in fewer cases says more, so it may explain the others.
+// report adds the confirmed counters to their results. It begins with those that differ in the fewest cases, because such a counter is more specific,
+// and may explain the others.
 func (k *counting) report() {
 	gaps, causes := map[*verdict.Result][]counts.Gap{}, map[*verdict.Result][]verdict.Cause{}
 	for _, s := range slices.SortedFunc(maps.Values(k.confirmed), func(a, b changedCount) int {

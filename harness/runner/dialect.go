@@ -45,8 +45,8 @@ func (r *run) clash() string {
 		valkey.Driver.Identity().Short(), id.Short())
 }
 
-// HasBehaviorOf reports whether the probe found what a case for another reference is about, so that the target can be held to the case's
-// expected blocks whatever the oracle is.
+// HasBehaviorOf reports whether the probe has found that the target has the behavior that a case for Valkey is about. The target can then be compared
+// with the case's expected blocks, whatever the oracle is.
 func (p *Probed) HasBehaviorOf(c *scenario.Case, target oracle.Identity) bool {
 	switch {
 	case p == nil || p.Dialect != bus.Valkey || !plan.ForValkey(c):
@@ -64,7 +64,8 @@ func (p *Probed) HasBehaviorOf(c *scenario.Case, target oracle.Identity) bool {
 	})
 }
 
-// byRecording reports whether a case is compared with its expected blocks although there is an oracle, which lacks its behavior.
+// byRecording reports whether a case is compared with its expected blocks although there is a live oracle. That happens if the target has the behavior
+// that the case is about, and the oracle does not.
 func (cfg Config) byRecording(c *scenario.Case) bool {
 	return cfg.Oracle != nil && cfg.Target != nil && cfg.referenceKind() != refkind.OtherBuild && !HasBehaviorOf(c, cfg.Oracle.Identity()) &&
 		cfg.Probed.HasBehaviorOf(c, cfg.Target.Identity())

@@ -10,10 +10,11 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// explainDigests gives each new difference between two digests the key that differs, and both of its values. It changes only how a cause
-// reads, not its key or its fingerprints.
+// explainDigests finds the key behind each new difference between two digests of the data, and adds that key with both of its values to the cause.
+// Only the cause's text changes, so baseline entries still match it.
 //
-// Reading the data could change later answers and counters, so it repeats the steps on new servers. Reruns are only counted, and do without.
+// Reading the data could change later answers and counters, so explainDigests repeats the steps on new servers. It does nothing in a rerun, whose
+// causes are only counted.
 func (r *run) explainDigests(ctx context.Context) {
 	isRerun := r.cfg.retry && r.cfg.repeats == 0 || r.cfg.onlyCounts
 	if len(r.setUp) < 2 || isRerun || ctx.Err() != nil {
@@ -49,7 +50,7 @@ func (r *run) explainDigests(ctx context.Context) {
 	}
 }
 
-// differingDigests returns, by line, the causes that are two digests and that no baseline had accepted before.
+// differingDigests returns, by line, the causes in which the two sides gave different digests, unless a baseline had already accepted them.
 func (r *run) differingDigests() map[int]*verdict.Cause {
 	byLine := map[int]*verdict.Cause{}
 	for i := range r.res.Causes {

@@ -18,7 +18,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// finalSnapshot compares the sides after the last step. It returns nil if the case has not shown that they should be in one state.
+// finalSnapshot takes a snapshot of both sides after the last step, and returns it as a step. It returns nil if there is none to compare, for example
+// because an earlier step has differed, so that the states may differ too.
 func (r *run) finalSnapshot(ctx context.Context) *verdict.Step {
 	if r.res.Verdict != verdict.Pass && r.cfg.referenceKind() != refkind.OtherBuild || r.judge.Over() {
 		return nil
@@ -60,8 +61,8 @@ func (r *run) withoutSnapshot() outcome.Outcome {
 	return ""
 }
 
-// judgeSnapshot judges the final snapshot once the servers have stopped. Nothing was recorded for it, so timing could explain a difference.
-// It counts if the judge confirms it. One that comes only now and then makes the case flaky.
+// judgeSnapshot judges the final snapshot once the servers have stopped. No recording shows that a snapshot is stable, so timing could explain a
+// difference. A difference therefore counts only if the judge confirms it. One that comes only now and then makes the case flaky.
 func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 	if step == nil || r.res.Verdict != verdict.Pass && r.cfg.referenceKind() != refkind.OtherBuild {
 		return
@@ -109,8 +110,8 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 	}
 }
 
-// confirmSnapshot returns the step with the differences that count. It returns nil if it has marked the case as flaky or failed instead.
-// What the baseline accepts needs no proof.
+// confirmSnapshot has the judge try the differences of a snapshot, and returns the step with those that count. A difference that the baseline accepts
+// needs no trial. The step is nil if the reruns have marked the case as flaky or failed instead.
 func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []state.Difference) (_ *verdict.Step, tally judge.Tally) {
 	open := slices.DeleteFunc(slices.Clone(all), func(d state.Difference) bool {
 		kind := slices.DeleteFunc(slices.Clone(all), func(e state.Difference) bool { return e.Want.Kind != d.Want.Kind })
@@ -147,7 +148,8 @@ type differingKinds struct {
 	cases map[string]int
 }
 
-// manyCases is in how many cases a kind of fact must differ before later ones spend little time on it.
+// manyCases is the number of cases in which a kind of fact must have differed before later cases stop waiting for it to settle, and stop confirming
+// it.
 const manyCases = 10
 
 func (p *Proven) noteDifferences(differences []state.Difference) {
@@ -166,7 +168,7 @@ func (p *Proven) noteDifferences(differences []state.Difference) {
 	}
 }
 
-// differsEverywhere reports whether a snapshot differs only in kinds of fact in which many cases have.
+// differsEverywhere reports whether each difference of a snapshot is in a kind of fact that has already differed in [manyCases] cases. p may be nil.
 func (p *Proven) differsEverywhere(step *verdict.Step) bool {
 	if p == nil {
 		return false

@@ -11,10 +11,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// maxSingles is how many rows of a sheet get a small case.
+// maxSingles is how many failed rows of a sheet get a small case of their own, with which one cell can be replayed.
 const maxSingles = 100
 
-// addGrids notes what became of each cell of a sheet, and writes a cell of each row that failed as a case of its own.
+// addGrids records the outcome of each cell of a sheet. For each row that failed, it also writes one of the row's cells as a case of its own.
 func (r *run) addGrids() {
 	if r.cfg.Target == nil || !matrix.IsSheet(r.c.Case) {
 		return
@@ -73,7 +73,7 @@ func markRow(g *verdict.Grid, cells []matrix.Cell, want, got []string, differing
 	g.Rows[name] = string(marks)
 }
 
-// single returns the small case of the cell that got no reply, or else of the first that differs.
+// single returns a small case that repeats one cell of a row: the cell that got no reply, or else the first that differs.
 func (r *run) single(step *verdict.Step, want, got []string, differing []int) verdict.Single {
 	index := differing[0]
 	if last := differing[len(differing)-1]; got[last] == verb.Closed || got[last] == verb.Nothing {

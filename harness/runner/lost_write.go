@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// keepAcceptedLoss makes a lost write the target's answer, and no broken invariant, if a baseline lists it in that form. Released versions
-// wrote such entries.
+// keepAcceptedLoss turns a lost write from a broken invariant into an ordinary answer of the target, if a baseline lists it in that form. Earlier
+// releases wrote such entries, and they must keep matching.
 func (r *run) keepAcceptedLoss(st *Reading, step *verdict.Step) {
 	if r.cfg.Listed == nil || !verb.Has[*verb.Traffic](st) || step.Target == nil || step.Target.Fault == nil ||
 		!strings.HasSuffix(step.Target.Fault.Detail, execute.ErrLostWrite.Error()) {

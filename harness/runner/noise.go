@@ -19,8 +19,8 @@ func (r *run) maskBuilds(step *verdict.Step) {
 	}
 }
 
-// judgeFiltered compares what the steps have filtered out of their replies. The case has ended by then, so a new field keeps no wait from
-// ending and no cluster from being set up.
+// judgeFiltered compares the fields that the steps have filtered out of their replies, between two builds. It runs after the case has ended, so that a
+// new field cannot keep a wait from ending or a cluster from being set up.
 func (r *run) judgeFiltered(ctx context.Context) {
 	if r.cfg.Probed == nil || r.cfg.Probed.Fields == nil || r.c.Header.TargetOnly {
 		return
@@ -35,7 +35,7 @@ func (r *run) judgeFiltered(ctx context.Context) {
 	}
 }
 
-// tryFields gives the judge the means to repeat the case up to the last step in which a filtered field differs.
+// tryFields has the judge rule on the filtered fields that differ. The reruns stop after the last step in which such a field differs.
 func (r *run) tryFields(ctx context.Context, fields *noise.Fields) {
 	var lines []int
 	for _, d := range fields.Differences(r.res) {
@@ -57,10 +57,11 @@ func (r *run) tryFields(ctx context.Context, fields *noise.Fields) {
 	}
 }
 
-// lateBy is the sum of the pauses in a late repetition.
+// lateBy is how long a rerun pauses in all if it is to read its fields or counters late, so that a slower build can catch up.
 const lateBy = 2 * time.Second
 
-// pauseBefore returns the [Config].OnStep that delays the steps on some lines, in a repetition of a run.
+// pauseBefore returns a function for [Config].OnStep that pauses before each step on the given lines. first is an earlier run of the case, which shows
+// the order of the steps.
 func pauseBefore(ctx context.Context, first *verdict.Result, lines []int) func(*verdict.Step) {
 	return func(done *verdict.Step) {
 		next := slices.IndexFunc(first.Steps, func(st verdict.Step) bool { return st.Line > done.Line })

@@ -26,14 +26,16 @@ type Probed struct {
 	Hook string
 	// Accept returns the cause with Known set if the baseline lists it, and otherwise unchanged. If Accept is nil, nothing is accepted.
 	Accept func(c *scenario.Case, cause verdict.Cause) verdict.Cause
-	// TryAnyway runs a case that needs missing commands which the baseline does not list, because it may list the differences that they
-	// cause instead. The result is kept if all its differences are listed, or if the target crashed, hung or broke an invariant.
+	// TryAnyway runs a case even if it needs a missing command that the baseline does not list as missing. The baseline may instead list the
+	// differences that the missing command causes. The result is kept if all its differences are listed, or if the target crashed, hung or broke an
+	// invariant.
 	TryAnyway bool
 	// SkipDebug skips the cases that need DEBUG if the target lacks it. It is for a baseline that was written without a probe.
 	SkipDebug bool
-	// Reference is what is known about the other of two builds. Only its Server is set. It is nil for any other reference.
+	// Reference is what the probe has found out about the reference, if the sides are two builds. Only its Server is set. It is nil for any other kind
+	// of reference.
 	Reference *Probed
-	// Fields compares what the steps of two builds filter out of their replies. If it is nil, that is not compared.
+	// Fields compares the fields that the steps of two builds filter out of their replies. If it is nil, those fields are not compared.
 	Fields *noise.Fields
 	// Counts lets [RunAll] compare the counters of two builds. If it is nil, NoCounts may say why.
 	Counts   *counts.Builds
@@ -52,13 +54,13 @@ func (p *Probed) common() feature.Server {
 	return out
 }
 
-// spares reports whether the baseline predates a check. p may be nil.
+// spares reports whether a check is off because the baseline is older than that check. p may be nil.
 func (p *Probed) spares(check checks.Set) bool { return p != nil && p.Spared.Has(check) }
 
 // isPair reports whether the sides are two builds. They are always set up alike, though not always as Redis would be.
 func (p *Probed) isPair() bool { return p != nil && p.Reference != nil }
 
-// buildsBoth reports whether two builds may get their topologies in another way than a case says.
+// buildsBoth reports whether two builds may both have to be set up in another way than a case says, for example by the topology hook.
 func (p *Probed) buildsBoth() bool {
 	return p.isPair() && (p.Hook != "" || p.common().Lacks&plan.SnapshotNeeds != 0)
 }
@@ -76,7 +78,8 @@ func (p *Probed) accept(c *scenario.Case, cause verdict.Cause) verdict.Cause {
 	return p.Accept(c, cause)
 }
 
-// lacking returns the result of a case that needs features which a side lacks, or nil if it can run. What both lack is no failure.
+// lacking returns the result of a case that needs features which a side lacks, or nil if the case can run. If both sides lack the features, the case
+// is skipped and does not fail.
 func (r *run) lacking(ctx context.Context) *verdict.Result {
 	p, clash := r.cfg.Probed, r.clash()
 	if r.missing == 0 && clash == "" || r.cfg.despiteMissing {

@@ -15,9 +15,10 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// These methods give each part of the runner what it has to know of the configuration.
+// These methods translate a [Config] into the configurations of the packages execute and compare.
 
-// side also chooses how a probed server is set up, and finds what it lacks. Two builds get the set-up that both support.
+// side returns the configuration of one side. For a probed server, it also chooses how the topology is built, and notes in r.missing which features
+// the case needs and the server lacks. Two builds get the set-up that both support.
 func (r *run) side(role verdict.Source, d oracle.Driver) execute.SideConfig {
 	side, probed := execute.SideConfig{Role: role, Driver: d, Dialect: r.cfg.dialectOf(d)}, r.cfg.Probed
 	if role == verdict.Target {

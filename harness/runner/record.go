@@ -84,12 +84,13 @@ func HasBehaviorOf(c *scenario.Case, id oracle.Identity) bool {
 	return product == "" || product == id.Product && (version == "" || oracle.CompareVersions(id.Version, version) >= 0)
 }
 
-// HasCondition reports whether a step polls for an expected block that it has. Recording does not replace such a block.
+// HasCondition reports whether a step polls until it gets its expected block, as wait does. That block is the step's condition, so recording does not
+// replace it.
 func HasCondition(s *scenario.Step) bool {
 	return (s.Conditional() || s.Actor == verb.AgreeName) && s.Expect != nil
 }
 
-// RecordAnswers is [RecordUpTo] for callers that want a case whole or not at all. done receives the reason why a case has no answers.
+// RecordAnswers is [RecordUpTo] for callers that want all answers of a case or none. If a case has none, done receives the reason as without.
 func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Driver, seed uint64, parallel int,
 	done func(i int, answers map[int][]string, without string),
 ) error {
@@ -101,9 +102,9 @@ func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Dr
 	})
 }
 
-// RecordUpTo runs cases on two instances of cfg.Oracle, which is not the server that they were recorded from. For each case it calls done
-// with the case's index, the answers by line, and where they end: the server may fail, lack what the rest needs, or disagree with itself.
-// A mark of an earlier recording that the server varies is tried again, and ends no case by itself. It rejects the bundled node.
+// RecordUpTo runs cases on two instances of cfg.Oracle, which is not the server that they were recorded from. For each case it calls done with the
+// case's index, the answers by line, and the step at which the answers end: the server may fail, lack what the rest needs, or disagree with itself. A
+// case that an earlier recording has marked as varying is tried again in full. RecordUpTo rejects the bundled node.
 func RecordUpTo(ctx context.Context, cases []*scenario.Case, cfg Config, parallel int,
 	done func(i int, answers map[int][]string, end panel.End),
 ) error {
@@ -138,7 +139,7 @@ func Witness(ctx context.Context, cases []*scenario.Case, server oracle.Driver, 
 	return RecordAnswers(ctx, cases, server, seed, parallel, done)
 }
 
-// EndOf returns the step from which a result has no answers that can be recorded.
+// EndOf returns the first step for which a result has no answer that can be recorded, and why. It is zero if all answers can be.
 func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 	steps := c.StepList()
 	last, number := new(verdict.Step), 0
@@ -172,7 +173,8 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 	return panel.End{Step: number + 1, Kind: panel.Lacks, Reason: strings.TrimPrefix(r.Cause, "needs ")}
 }
 
-// varyingRow returns the end at the first added row whose answer varies, if there is one. The judge lets a sheet pass without such a row.
+// varyingRow returns an end at the first row that a live server has added to a sheet, and whose answer varies. It is zero if there is none. Such a
+// sheet passes, but that answer must not be recorded.
 func varyingRow(steps []*scenario.Step, r *verdict.Result) panel.End {
 	for n, st := range steps {
 		if st.Added && slices.ContainsFunc(r.Steps, func(s verdict.Step) bool { return s.Line == st.Line && s.Outcome == outcome.Varies }) {
@@ -182,7 +184,8 @@ func varyingRow(steps []*scenario.Step, r *verdict.Result) panel.End {
 	return panel.End{}
 }
 
-// RecordedFault returns a fault as a recording has it. It leaves out a path at the end, which differs from run to run.
+// RecordedFault returns the text with which a recording describes a server's failure. It leaves out a file's path at the end, which differs from run
+// to run.
 func RecordedFault(f *verdict.Fault) string {
 	detail, _, _ := strings.Cut(f.Detail, "\n")
 	detail, _, _ = strings.Cut(detail, ": open /")

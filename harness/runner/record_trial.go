@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
-// RunForRecording is [RunAll] for results that go into a recording. Where a busy machine may have cut a case short, the judge must confirm
-// that once all cases have ended. With a live oracle, a case that is marked as varying runs to its end, and gets such a trial too. The
+// RunForRecording is [RunAll] for results that go into a recording. If a case ends early in a way that a busy machine could cause, the judge must
+// confirm that end once all cases have ended. With a live oracle, a case that is marked as varying runs in full, and gets such a trial too. The
 // results are incomplete if ctx has ended.
 func RunForRecording(ctx context.Context, cases []*scenario.Case, cfg Config, parallel int) []*verdict.Result {
 	cases, marked := slices.Clone(cases), make([]bool, len(cases))
@@ -33,8 +33,8 @@ func RunForRecording(ctx context.Context, cases []*scenario.Case, cfg Config, pa
 	return results
 }
 
-// confirmEnd has the judge rule on whether a case ends early for a reason that timing could explain, and returns the run that counts. If
-// it does, that is the second earliest to end so, because any single run may have been disturbed.
+// confirmEnd reruns a case that may have ended early because of timing, and returns the run to record. If the early end does not repeat, that is a
+// complete run. Otherwise it is the run with the second earliest end, because any single run may have been disturbed.
 func confirmEnd(ctx context.Context, c *scenario.Case, cfg Config, first *verdict.Result, parallel int) *verdict.Result {
 	var (
 		mu         sync.Mutex // guards the lists

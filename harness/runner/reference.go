@@ -11,19 +11,20 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Cases are recorded from Redis 8.6.3. If that is the oracle, the recording is compared too. Any other oracle is a foreign reference, and the
-// target is compared with it alone. The recording then only lets a wait end early; if the reference never gives the recorded answer, the
+// Cases are recorded from Redis 8.6.3. If that is the oracle, the recording is compared too. Any other oracle is a foreign reference, and the target
+// is compared with that oracle alone. The recorded answer then only lets a wait end early. If the reference never gives the recorded answer, the
 // target must reach the reference's last answer.
 
-// A substitute is a foreign reference that the user has not chosen, so what it has changed must not fail the target. At the first step in
-// which it departs from the recording and the target does not follow it, the run is void, and the case runs against the recording.
+// A substitute is a foreign reference that the user has not chosen: another patch release that runs because 8.6.3 is not available. What has changed
+// in the substitute must not fail the target. So at the first step in which the substitute departs from the recording and the target does not follow
+// it, the run is discarded, and the case runs against the recording.
 
 // substituted reports whether the oracle is a substitute for the server that the case was recorded from.
 func (r *run) substituted() bool {
 	return r.cfg.Substitute && r.cfg.referenceKind() != refkind.OtherBuild && r.foreign && r.c.Header.Recorded == oracle.RecordedRelease().Short()
 }
 
-// runRecorded runs a case without the oracle, which is a substitute that has changed an answer.
+// runRecorded runs a case against its recording, after a substitute oracle has departed from that recording. changed says how it did.
 func runRecorded(ctx context.Context, p prepared, cfg Config, changed string) *verdict.Result {
 	cfg.Oracle, cfg.Reused = nil, nil
 	res := runOnce(ctx, p, cfg)
@@ -31,7 +32,7 @@ func runRecorded(ctx context.Context, p prepared, cfg Config, changed string) *v
 	return res
 }
 
-// isForeign reports whether a driver is a foreign reference for a case.
+// isForeign reports whether d is a foreign reference for a case: d, or the server that the case was recorded from, is not Redis 8.6.3.
 func isForeign(c *scenario.Case, d oracle.Driver) bool {
 	if d == nil {
 		return false
@@ -43,7 +44,8 @@ func isForeign(c *scenario.Case, d oracle.Driver) bool {
 // foreignSlowdown multiplies a case's deadline with a foreign reference, on which every wait may time out.
 const foreignSlowdown = 4
 
-// comparesWithOthers reports whether the answers of other references count for a case. It may be about one server alone.
+// comparesWithOthers reports whether the recorded answers of other references apply to a case. They do not if the case is for the target alone, or is
+// about one particular server.
 func (r *run) comparesWithOthers() bool {
 	h := &r.c.Header
 	return !h.TargetOnly && !h.OwnAnswers && h.Reference == ""

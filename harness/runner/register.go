@@ -10,7 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// input describes the case for the register, which may have to repeat it if the caller does not have the result judged.
+// input describes the case for the register. If a server fails in this run and nobody has the result judged, the register uses the description to
+// repeat the case itself.
 func (r *run) input() register.Input {
 	c, text, first := r.c.Case, r.res.CaseText, r.cfg
 	return register.Input{
@@ -31,7 +32,7 @@ func (r *run) input() register.Input {
 	}
 }
 
-// registerFaults adds to the register what the drivers cannot see: hangs, broken invariants, and exits that the case has not asked for.
+// registerFaults adds to the register the failures that the drivers cannot see: hangs, broken invariants, and exits that the case has not asked for.
 func (r *run) registerFaults(ctx context.Context) {
 	if ctx.Err() != nil { // a step that was cut short may look like anything
 		return

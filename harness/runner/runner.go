@@ -2,8 +2,8 @@
 // time, their answers are folded, masked and compared, and the next step starts when both are done. To fold is to replace ids, addresses and
 // ports with symbolic names such as $a.id.
 //
-// This package decides whether and how often a case runs, and leads it through the packages below internal: verb parses it, plan derives
-// what it needs, build gives a target its topology, execute runs the steps, and compare judges the answers.
+// This package decides whether and how often a case runs, and leads the case through the packages in runner/internal: verb parses it, plan derives
+// what it needs, build gives a target its topology, execute runs the steps, and compare gives the answers a first verdict.
 //
 // It uses servers only through the interfaces of package oracle, and peers only through package puppet. It has no notion of a right answer
 // other than the oracle's, live or recorded.
@@ -67,8 +67,8 @@ type run struct {
 	judge    *compare.Judge
 	facts    *state.Comparison // of the last full snapshot
 	res      *verdict.Result
-	// replacedLines are those of the steps that the builder has answered for the target. breachLines are those of the steps that passed, and
-	// have then failed for an invariant that is always broken.
+	// replacedLines has the lines of the set-up steps that the builder has carried out in another way, and answered for the target. breachLines has
+	// the lines of the steps that passed, and were failed afterward for an invariant that is always broken.
 	replacedLines, breachLines []int
 }
 
@@ -237,7 +237,7 @@ func (r *run) step(ctx context.Context, phase string, st *Reading) (*verdict.Ste
 	return r.lockstep(ctx, phase, st)
 }
 
-// lockstep runs one step on all sides, and returns their answers with the one that is wanted.
+// lockstep runs one step on all sides at once. It returns the step with each side's answer and the wanted answer, and what else was observed.
 func (r *run) lockstep(ctx context.Context, phase string, st *Reading) (*verdict.Step, compare.Observed) {
 	step, remarks := r.sides.Step(ctx, phase, st)
 	seen := compare.Observed{Unreadable: remarks.Unreadable, Impossible: remarks.Impossible, LastLogLine: remarks.LastLogLine, Needs: remarks.Needs}

@@ -18,16 +18,17 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
 )
 
-// This file counts the answers of a case for the compatibility table. Nothing that the target does may take an answer out of the count:
-// one that it does not get to is counted as unreached. A baseline lets a case go on after a difference, and must not change the score, so
-// that holds for all steps after the first difference. Rows do not depend on each other, so a difference in one does not affect the next.
+// This file counts the answers of a case for the compatibility table. Nothing that the target does may take an answer out of the count: an answer that
+// the target does not get to is counted as unreached. A baseline lets a case go on after a difference, but must not change the score, so all steps
+// after the first difference count as unreached. The rows of a sheet do not depend on each other, so a difference in one row does not affect the next.
 
-// scores reports whether the answers of the run are the target's own, and are held to those of an authority.
+// scores reports whether this run counts for the compatibility table. It does if the answers are the target's own, not a mixed cluster's, and are
+// compared with those of a trusted or recorded reference.
 func (r *run) scores() bool {
 	return r.cfg.inSuite && r.cfg.probedTarget() && r.cfg.referenceKind() != refkind.OtherBuild && !r.c.Header.TargetOnly && !r.traits.Mixed
 }
 
-// score sets [verdict.Step].Score and [verdict.Result].Skipped. It follows addGrids, which has counted the cells.
+// score sets [verdict.Step].Score and [verdict.Result].Skipped. It must be called after addGrids, which counts the cells of a sheet.
 func (r *run) score() {
 	if !r.scores() {
 		return
@@ -58,7 +59,7 @@ func (r *run) score() {
 	}
 }
 
-// scoreSteps counts the steps other than rows. It returns the one after which no answer counts, or nil.
+// scoreSteps counts the answers to the steps that are not rows of a sheet. It returns the step after which all answers count as unreached, or nil.
 func (r *run) scoreSteps() (end *verdict.Step) {
 	for i := range r.res.Steps {
 		step := &r.res.Steps[i]
@@ -80,7 +81,7 @@ func (r *run) scoreSteps() (end *verdict.Step) {
 	return end
 }
 
-// hasPassed reports whether a step had passed when the case went on from it.
+// hasPassed reports whether a step passed when it ran, even if it was failed afterward for an invariant that is always broken.
 func (r *run) hasPassed(step *verdict.Step) bool {
 	return step.Verdict == verdict.Pass || slices.Contains(r.breachLines, step.Line)
 }
@@ -101,7 +102,7 @@ func (r *run) lacksFor(st *Reading) (lacks feature.Set, applies bool) {
 	return lacks, true
 }
 
-// planned returns how many answers of a step count for each row of the table, going by its expected block.
+// planned returns how many answers a step would add to each row of the compatibility table, judging by the step's expected block.
 func (r *run) planned(sheet *matrix.Sheet, st *Reading) map[string]int {
 	counts := map[string]int{}
 	if verb.Has[*verb.Row](st) && !matrix.Missing(st.Step.Expect) {
@@ -134,7 +135,8 @@ func (r *run) scoreUnreached(to *outcome.Answers, sheet *matrix.Sheet, st *Readi
 	}
 }
 
-// rowFor returns the row of the table that counts the reference's reply to a command. It is empty if that refuses what is no command.
+// rowFor returns the row of the compatibility table that counts a command whose wanted reply is want. It is empty if the command does not exist in
+// Redis, and the reference refuses it.
 func rowFor(command string, want []string) string {
 	name, ofRedis := scorecard.RowOf(command)
 	switch {
@@ -172,7 +174,8 @@ func nameOf(request []scenario.Word) string {
 	return verb.CommandName(request)
 }
 
-// scoreStep counts the answer to a step that is no row. A step of the set-up counts only if the server's own answer to it differs.
+// scoreStep counts the answer to a step that is not a row of a sheet. A set-up step counts only if the server's own answer to it differs, because
+// hundreds of cases repeat the same set-up.
 func (r *run) scoreStep(step *verdict.Step, st *Reading) {
 	request, want, got := r.request(st), step.Reference(), step.Target.Lines
 	same, isReplaced := r.hasPassed(step) || slices.Equal(want, got), slices.Contains(r.replacedLines, step.Line)
@@ -221,8 +224,8 @@ func (r *run) scoreRow(step *verdict.Step, cells []matrix.Cell, want, got []stri
 	}
 }
 
-// scoreCells counts the replies to the calls of a row. What the other clients and the preparing commands of a cell get is no answer to its
-// call. The hundreds of refusals of one kind that a row may have are one answer, or they would outweigh all that commands do.
+// scoreCells counts the replies to the calls in a row of a sheet. Replies to other clients, or to the commands that prepare a cell, do not count. A
+// row may have hundreds of refusals of one kind, such as -MOVED. They count as one answer, or they would outweigh everything that the commands do.
 func (r *run) scoreCells(cells []matrix.Cell, want, got []string) (all outcome.Answers) {
 	for i := range cells {
 		cell := &cells[i]

@@ -12,8 +12,9 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// referenceBugs returns the bugs for which cells of a sheet are held back. A cell that crashes the reference would cost all later ones.
-// The table decides for a recording and a recorded build. Any other build is asked, on servers of their own.
+// referenceBugs returns the known bugs of the reference for which cells of a sheet are left out. A cell that crashes the reference would otherwise
+// cost all later cells. For a recording or a recorded build, the table of known bugs decides. Any other build is tested for each bug, on separate
+// servers.
 func (cfg Config) referenceBugs(ctx context.Context, c *scenario.Case) bugs.Detectors {
 	if cfg.Oracle == nil {
 		return cfg.bugsWithoutReference(c)
@@ -29,8 +30,8 @@ func (cfg Config) referenceBugs(ctx context.Context, c *scenario.Case) bugs.Dete
 	return cfg.Unrecorded.shown
 }
 
-// bugsWithoutReference returns the bugs that were held back when the expected answers were made: by a run of two builds, which the target
-// now repeats alone, or else by the recording.
+// bugsWithoutReference returns the bugs whose cells were left out when the expected answers were made, so that the target gets the same cells. Those
+// answers come from a run of two builds, which the target now repeats alone, or else from the recording.
 func (cfg Config) bugsWithoutReference(c *scenario.Case) bugs.Detectors {
 	if cfg.referenceKind() == refkind.OtherBuild && cfg.Unrecorded != nil {
 		return cfg.Unrecorded.shown
@@ -38,7 +39,7 @@ func (cfg Config) bugsWithoutReference(c *scenario.Case) bugs.Detectors {
 	return bugs.Detect(oracle.ParseShort(c.Header.Recorded))
 }
 
-// confirmedBugs returns the bugs that the table lists for the reference's version, less those whose trial shows the fix.
+// confirmedBugs returns the bugs that the table lists for the reference's version, except for those whose test case shows that this build has the fix.
 func (cfg Config) confirmedBugs(ctx context.Context) bugs.Detectors {
 	alone := Config{Oracle: cfg.Oracle, Mode: Strict, Explore: true, SkipEnd: true, starts: cfg.starts}
 	return bugs.Detect(cfg.Oracle.Identity()).Confirmed(func(trial *scenario.Case) []string {
@@ -50,8 +51,8 @@ func (cfg Config) confirmedBugs(ctx context.Context) bugs.Detectors {
 	})
 }
 
-// crashingBugs returns the bugs whose trial crashes the reference, whatever its version. Two builds can compare a wrong answer, so
-// nothing else is held back between them.
+// crashingBugs returns the known bugs whose test case crashes the reference, whatever its version. Two builds can be compared on a wrong answer, so
+// only the cells for crashes are left out between them.
 func (cfg Config) crashingBugs(ctx context.Context) bugs.Detectors {
 	alone := Config{Oracle: cfg.Oracle, Mode: Strict, Probed: cfg.Probed, SkipEnd: true, starts: cfg.starts}.against(refkind.OtherBuild)
 	return bugs.Crashing(func(trial *scenario.Case) bool {

@@ -27,13 +27,13 @@ const settleTime = 3 * time.Second
 // five seconds, and a replica connects once a second.
 const transferTime = 12 * time.Second
 
-// settling is the wait for two sides to agree. Its times count from the first snapshot.
+// settling tracks how long to wait for the snapshots of two sides to agree. Its times count from the first snapshot.
 type settling struct {
-	// transferred is when the target alone was last seen in a transfer, after which its facts have yet to settle.
+	// transferred is when the target alone was last seen in a transfer, such as a full synchronization. Its facts need time to settle after that.
 	transferred time.Duration
 }
 
-// limit notes a snapshot, and returns when the wait ends.
+// limit notes whether the snapshot at the time now shows the target in a transfer, and returns the time at which the wait ends.
 func (s *settling) limit(ctx context.Context, now time.Duration, targetTransfers bool) time.Duration {
 	if targetTransfers {
 		s.transferred = now
@@ -48,8 +48,8 @@ const (
 	slowestPoll = 400 * time.Millisecond
 )
 
-// fullSnapshot takes snapshots of both sides until they agree, for at most settleTime. Without a live oracle, the expected block stands for
-// it.
+// fullSnapshot takes snapshots of both sides until they agree, usually for at most settleTime. Without a live oracle, the step's expected block stands
+// for the oracle's snapshot.
 func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*verdict.Step, compare.Observed) {
 	facts := &state.Comparison{Lenient: r.cfg.OldChecks, Redials: r.traits.Redials(), Timed: r.traits.TimedCounters()}
 	r.facts = nil

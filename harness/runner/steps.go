@@ -82,7 +82,7 @@ type (
 	Partition = verb.Partition
 )
 
-// These are the positions of a verb.
+// These say where a verb may stand in a step: at the start of the line, or after the name of a node, a puppet or a client.
 const (
 	OnLine   = verb.OnLine
 	OnNode   = verb.OnNode

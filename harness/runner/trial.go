@@ -14,16 +14,16 @@ import (
 
 // SetUp is something that a case sets up before it can compare anything: its topology, or a node with certain directives.
 type SetUp struct {
-	// Kind is the same for the set-ups that a server can be expected to manage alike.
+	// Kind is equal for set-ups that are so alike that a server which manages one can be expected to manage the others.
 	Kind string
-	// Cost is lower for a set-up that says more about its kind alone, and takes less time.
+	// Cost ranks the set-ups of one kind. It is lower for a set-up that needs fewer other things and takes less time, and so is the better one to try.
 	Cost int
 
 	c     *scenario.Case
 	until int // the line of its last step
 }
 
-// SetUps returns what a case sets up on a server that it can run on.
+// SetUps returns the set-ups of a case on the probed server. The case must be able to run on that server.
 func (d Demand) SetUps(p *Probed, driver oracle.Driver) (out []SetUp) {
 	method, _ := d.plan.Choose(p.Server, p.Hook != "", canStartPeers(driver))
 	for _, s := range d.plan.SetUps(method) {

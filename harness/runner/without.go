@@ -13,10 +13,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
-// maxRepeats is how often a case is repeated without one more step. A sheet has no limit, because it goes on where it has ended.
+// maxRepeats is how often a case is repeated, each time without one more step. A sheet has no limit, because its repetition continues after the row
+// that has ended it.
 const maxRepeats = 8
 
-// without is [judge.Pair].Without.
+// without returns the case c without the input of some steps, for [judge.Pair].Without. It returns nil if there is nothing more to leave out, or if
+// the case has been repeated too often.
 func (cfg Config) without(c *scenario.Case, steps []*verdict.Step) *judge.Case {
 	read, before := Read(c), cfg
 	cfg.leftOut = slices.Clone(cfg.leftOut)
@@ -50,8 +52,8 @@ func (cfg Config) without(c *scenario.Case, steps []*verdict.Step) *judge.Case {
 	return cfg.repetition(c)
 }
 
-// Decide runs a case of two builds and returns the result that counts, as [RunAll] does. confirmed is [judge.Case].Confirmed. If ctx ends
-// first, what has differed so far is unconfirmed.
+// Decide runs a case of two builds, has the judge rule on it, and returns the result that counts, as [RunAll] does. confirmed, which may be nil,
+// reports whether another case has confirmed a cause. If ctx ends first, whatever has differed so far is unconfirmed.
 func Decide(ctx context.Context, c *scenario.Case, cfg Config, confirmed func(key string) bool) *verdict.Result {
 	first := Run(ctx, c, cfg)
 	if ctx.Err() != nil {
@@ -70,7 +72,8 @@ func (cfg Config) repetition(c *scenario.Case) *judge.Case {
 	return trial
 }
 
-// trigger returns the line of the input to leave out for the last of some steps. A step that waits only notices what an earlier one did.
+// trigger returns the line of the step to leave out so that the last of steps no longer fails. That may be an earlier step, because a step that waits
+// or receives only notices what an earlier one did.
 func (cfg Config) trigger(steps []*Reading) int {
 	for _, st := range slices.Backward(steps) {
 		switch st.Op.(type) {
@@ -86,7 +89,8 @@ func (cfg Config) trigger(steps []*Reading) int {
 	return steps[len(steps)-1].Step.Line
 }
 
-// omit is [judge.Pair].Omit. The input before a step is never a part of the set-up, without which nothing would differ.
+// omit runs the case without the steps on some lines, or with before without the input that precedes them, for [judge.Pair].Omit. It never leaves out
+// a set-up step as that preceding input, because without its set-up nothing in the case would differ.
 func (cfg Config) omit(ctx context.Context, c *scenario.Case, lines []int, before bool) *verdict.Result {
 	parsed := verb.Parse(c)
 	at := slices.IndexFunc(parsed.Steps, func(st *Reading) bool { return st.Step.Line == lines[0] })
@@ -112,7 +116,7 @@ func (cfg Config) omit(ctx context.Context, c *scenario.Case, lines []int, befor
 	return Run(ctx, c, cfg)
 }
 
-// acts reports whether a step is sure to do more than look. A command is if it expects a status.
+// acts reports whether a step certainly changes something, instead of only reading. A command counts if it expects a status reply, such as +OK.
 func acts(st *Reading) bool {
 	switch st.Op.(type) {
 	case *Wait, *Agree, *Recv, *RecvPacket, *ClientRecv, *Accept, *Fence, *verb.Snapshot, *FullSnapshot, *verb.Exits:

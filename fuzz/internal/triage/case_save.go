@@ -24,7 +24,7 @@ import (
 
 // save adds a finding that was tried to the group of its cause, which it creates if necessary.
 func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
-	if t.reference == refkind.OtherBuild && f.ruled.IsInherited() && f.cause.signature.Crashed() { // an inherited crash is saved once, whatever input has led to it
+	if t.reference == refkind.OtherBuild && f.ruled.IsInherited() && f.cause.signature.Crashed() { // it is saved once, whatever input led to it
 		f.cause.Trigger = ""
 	}
 	full, bug := t.describe(f), t.bugOf(f)
