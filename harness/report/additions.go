@@ -22,7 +22,7 @@ func splitAdded(added string) (kind string, names []string) {
 	return kind, strings.Split(list, ",")
 }
 
-// novelty says what an addition is. quote formats a name.
+// novelty says what an addition is, such as "HFOO is a new command". quote formats each name.
 func novelty(added string, quote func(string) string) string {
 	kind, names := splitAdded(added)
 	if len(names) == 1 {
@@ -31,8 +31,8 @@ func novelty(added string, quote func(string) string) string {
 	return strings.Join(firstItems(names, maxAlso, quote), ", ") + " are new " + kind + "s"
 }
 
-// additions returns the new names that a run has shown, by kind. It leaves out those that a baseline accepts. fails is set unless they
-// are allowed.
+// additions returns the new names that a run has shown, by kind, such as "command". It leaves out those that a baseline accepts. fails is set if any
+// of them fails the run, because --allow-additions was not given.
 func additions(s *evidence.Summary) (byKind map[string][]string, fails bool) {
 	byKind = map[string][]string{}
 	for i := range s.Cases {
@@ -60,7 +60,7 @@ func additionLines(s *evidence.Summary, quote func(string) string) (lines []stri
 	return lines
 }
 
-// countAdditions counts the names in some findings.
+// countAdditions counts the distinct new commands, directives and fields in some findings.
 func countAdditions(list []finding) int {
 	seen := map[[2]string]bool{}
 	for i := range list {

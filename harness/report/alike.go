@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
-// sameStep reports whether two findings first show in the same step, whose diff then shows both.
+// sameStep reports whether two findings first show in the same step. The diff of that step shows both, so it is printed only once.
 func (f *finding) sameStep(g *finding) bool {
 	return f.first == g.first && f.line == g.line && f.line != 0 && f.label() == g.label()
 }
@@ -29,7 +29,8 @@ func casesWith(s *evidence.Summary, causes []string) (n int) {
 // keyword matches an option of a command.
 var keyword = lazyre.New(`^[A-Z]{2,}$`)
 
-// member names what shows a hit: the command, with its first option if that follows an argument, as in "SORT STORE".
+// member returns the name of the command that shows a hit. For wrong routing it adds the command's first option, if that follows an argument, as in
+// "SORT STORE".
 func member(h evidence.Hit) string {
 	g, _ := causekey.GroupOf(h.Cause)
 	if k := causekey.Parse(h.Cause); g.Member == "" || k.Subject == causekey.Snapshot {
@@ -48,7 +49,7 @@ func member(h evidence.Hit) string {
 	return g.Member
 }
 
-// members names the commands that show the finding, its own first.
+// members names the commands that show the finding, beginning with the command in its title.
 func (f *finding) members() (names []string) {
 	seen := map[string]bool{}
 	for _, h := range f.hits {

@@ -45,7 +45,7 @@ func bugOf(c *evidence.CaseEntry) *bugpage.Page {
 	return &p
 }
 
-// pages returns one for each case of a finding, or nil if any case has none.
+// pages returns the bug page of each case of a finding. It returns nil if any of those cases has no page.
 func (f *finding) pages() (pages []*bugpage.Page) {
 	cases := []*evidence.CaseEntry{f.first}
 	if f.hits != nil {
@@ -66,7 +66,7 @@ func (f *finding) isOfCollection() bool {
 	return pages != nil && pages[0].Status != ""
 }
 
-// bugs writes pages, each of which can be folded.
+// bugs writes the pages of some bugs, each in a block that can be folded. open says whether the blocks start unfolded.
 func (m *markdown) bugs(indent string, pages []*bugpage.Page, open bool) {
 	tag := "<details>"
 	if open {
@@ -101,7 +101,8 @@ func (p *pageData) BugPages() (views []bugView) {
 	return views
 }
 
-// bugsHeadline is empty unless a campaign has a collection of bugs. It says so if something else keeps the campaign from passing.
+// bugsHeadline returns the headline that counts the bugs of a campaign with --bugs, and otherwise "". If no bug fails the campaign but something else
+// does, it adds the word for the exit code.
 func bugsHeadline(s *evidence.Summary) string {
 	if s.Bugs.Headline == "" || s.ExitCode == verdict.ExitOK || failingBugs(s) != nil {
 		return s.Bugs.Headline

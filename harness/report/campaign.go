@@ -11,7 +11,7 @@ import (
 
 // This file has the parts of a report that only a campaign fills.
 
-// fuzzers says what each of several has done.
+// fuzzers says what each fuzzer of a campaign has done, or why it was left out. It is empty if the campaign has only one fuzzer.
 func fuzzers(s *evidence.Summary) (out []fact) {
 	if s.Campaign == nil {
 		return nil
@@ -22,7 +22,7 @@ func fuzzers(s *evidence.Summary) (out []fact) {
 	return out
 }
 
-// maxMissing is how many things of a kind are named as not met. summary.json has all.
+// maxMissing is how many things of one kind, such as commands, a report names as not covered. summary.json has all of them.
 const maxMissing = 12
 
 // kindTitles has the headings of the kinds of coverage. Any other is headed by its name.
@@ -69,7 +69,7 @@ func coverageRows(s *evidence.Summary) (rows []coverageRow) {
 	return rows
 }
 
-// campaignDetails is what -v adds.
+// campaignDetails returns the further counts and the coverage of a campaign, which only -v shows.
 func campaignDetails(s *evidence.Summary) string {
 	if s.Campaign == nil {
 		return ""
@@ -106,7 +106,7 @@ func firstLines(label, text string) string {
 	return labeledLines(label, firstItems(strings.Split(text, "\n"), maxBugLines, func(line string) string { return safetext.Ellipsis(line, longLine) }))
 }
 
-// fuzzed formats what a campaign knows of a finding, in place of a case's step.
+// fuzzed formats the body of a fuzzer's finding: its trigger, its stack and its reduced steps. [finding.stepped] does the same for a case.
 func (f *finding) fuzzed() string {
 	c, text := f.first, ""
 	if p := c.Bug; p != nil {

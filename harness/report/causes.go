@@ -33,9 +33,9 @@ type finding struct {
 
 	hits   evidence.Hits // nil for a case without a cause
 	causes []string      // their keys
-	change bool          // it is a change between two releases
-	lead   [3]int        // its precedence, 1 for a set-up that stops clients too, and the cases that it blocks; zero leaves it in place
-	apart  string        // where it first shows, if another finding has the same title
+	change bool          // the sides are two releases of one server, so a difference is called a change
+	lead   precedence    // moves the finding up in the list; see [leadWithWorst]
+	apart  string        // where the finding first shows; set only if another finding has the same title
 }
 
 // ofEntries returns a finding for each entry.
@@ -93,20 +93,20 @@ func findings(s *evidence.Summary) []finding {
 	return tellApart(out)
 }
 
-// standsAlone reports whether a case that did not pass, and is in no entry, is a finding by itself.
+// standsAlone reports whether a case that did not pass, and that no other finding shows, is listed as a finding by itself.
 func standsAlone(c *evidence.CaseEntry) bool {
 	withheld := c.Cause == outcome.Shipped || c.Cause == evidence.Withheld
 	switch {
 	case withheld && c.Ruling != "" && !c.Outcomes.Has(outcome.Different):
 		return false
-	case c.Outcomes.Has(outcome.Unfinished): // it stands for a shard of a campaign, whose result says so
+	case c.Outcomes.Has(outcome.Unfinished): // the case stands for a campaign's shard, and the result says so
 		return false
 	}
 	// What follows from an accepted difference has its cause, but can still be new.
 	return len(c.Causes) == 0 || slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Follows && !d.Known })
 }
 
-// tellApart marks the findings that some report would give the same title.
+// tellApart sets the field apart of the findings that would otherwise have the same title in some report.
 func tellApart(list []finding) []finding {
 	count, titles := map[string]int{}, make([][]string, len(list))
 	for i := range list {
@@ -132,8 +132,8 @@ func (f *finding) titled(title string) string {
 	return fmt.Sprintf("%s (%s)", title, f.apart)
 }
 
-// step returns the step that shows the finding, and its phase. They are nil if the case did not run.
-// Of a row, it returns the cell as if that were the step.
+// step returns the step that shows the finding, and its phase. Both are nil if the case did not run. For a row of the matrix, it returns a step that
+// has only the failing cell.
 func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 	phase, step := badStep(f.first, f.line)
 	if f.hits != nil && f.line == 0 && (causekey.Key{Subject: f.hits[0].Subject}).OfFacts() {
@@ -186,7 +186,8 @@ func badStep(c *evidence.CaseEntry, line int) (*evidence.Phase, *evidence.StepEn
 	return c.FirstBad()
 }
 
-// finalSnapshot returns the snapshot or the counters at the end of a case, which have no line, or else the step that decided the case.
+// finalSnapshot returns the final step with the given text, which is the snapshot or the counters at the end of a case and has no line. If that step
+// has not failed, it returns the step that decided the case.
 func finalSnapshot(c *evidence.CaseEntry, text string) (*evidence.Phase, *evidence.StepEntry) {
 	for i := range c.Phases {
 		p := &c.Phases[i]
@@ -241,7 +242,7 @@ func (f *finding) isDifference() bool {
 	return f.class == verdict.Fail && !f.fatal && !f.notRun && !f.isAddition()
 }
 
-// conclusion sums up a run that did not pass: what was found, and in how many cases.
+// conclusion sums up a run that did not pass, such as "2 new differences, in 3 of 17 cases".
 func conclusion(s *evidence.Summary, list []finding) string {
 	var parts []string
 	if s.Bugs.Headline != "" { // that counts the bugs

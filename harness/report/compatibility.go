@@ -30,7 +30,7 @@ type compatibility struct {
 	All               scorecard.Group
 	// Scope has sentences on what the table is made from.
 	Scope []string
-	// caveats are what the headline and the badge say of that.
+	// caveats is the short form of Scope, which the headline and the badge add to the score.
 	caveats []string
 }
 
@@ -65,8 +65,8 @@ func compatibilityOf(s *evidence.Summary) *compatibility {
 	return c
 }
 
-// caveatsOf says in a few words why a score is not that of one build in all cases. A feature is named even if its cases have no answers
-// to count, as those of the bus have not.
+// caveatsOf says in a few words why a score does not describe one build in all cases, such as "selected cases". A missing feature counts even if its
+// cases have no answers to score, like the cases about the bus.
 func caveatsOf(s *evidence.Summary, lacks []string) (caveats []string) {
 	if s.Unselected > 0 || s.Interrupted {
 		caveats = append(caveats, "selected cases")
@@ -83,8 +83,8 @@ func caveatsOf(s *evidence.Summary, lacks []string) (caveats []string) {
 	return caveats
 }
 
-// countUnscored counts the cases with answers that count neither for the target nor against it. Their reference has failed or has no
-// answer, or they could not run here.
+// countUnscored counts the cases whose answers count neither for the target nor against it: the reference has failed in them or has no answer, or they
+// cannot run on this machine.
 func countUnscored(s *evidence.Summary) (n int) {
 	for i := range s.Cases {
 		c := &s.Cases[i]

@@ -1,6 +1,7 @@
 package report
 
-// Doing adds work that is no case to a printer's progress, until hide is called. status is called for each line, and may return "".
+// Doing adds other work than cases, such as "preparing the report", to a printer's progress line, until hide is called. status is called each time the
+// line is drawn, and may return "".
 func Doing(p Printer, status func() string) (hide func()) {
 	if t, ok := p.(interface {
 		show(status func() string) func()

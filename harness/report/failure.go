@@ -75,7 +75,8 @@ func (f *finding) stepped() string {
 	return text
 }
 
-// packetBefore returns the packet that has caused a server's failure, if that was noticed in a later step which only waits. It is empty otherwise.
+// packetBefore returns the packet that has caused a server's failure, if the failure was noticed only in a later step that just waits. It is empty
+// otherwise.
 func packetBefore(c *evidence.CaseEntry, step *evidence.StepEntry) string {
 	if !faulty(step) || sendsInput.MatchString(step.Text) {
 		return ""
@@ -120,7 +121,7 @@ func (f *finding) rates() string {
 	return ""
 }
 
-// effect names the severity, unless the label of the block says it.
+// effect returns the finding's severity in words, such as "wrong routing". It is empty for a crash or a hang, whose label already says that.
 func (f *finding) effect() string {
 	if f.severity <= causekey.Crash || f.class != verdict.Fail {
 		return ""
@@ -188,7 +189,8 @@ func difference(c *evidence.CaseEntry, step *evidence.StepEntry) string {
 	return b.String()
 }
 
-// opinions says what each real server answers, by the first line in which it differs from the target.
+// opinions says what each real server answers, under --oracle recorded:any. It quotes the first line in which that server's answer differs from the
+// target's.
 func opinions(step *evidence.StepEntry) (text string) {
 	_, _, _, got := step.Sides()
 	for i, o := range step.References {

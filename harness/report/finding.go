@@ -30,12 +30,12 @@ func written(s *evidence.Summary) []finding {
 	return ofEntries(s, s.Entries(func(h evidence.Hit) bool { return h.Of.WrittenTo != "" && (h.New || s.Outcomes.Steps == nil) }))
 }
 
-// headline is "CRASH in 7 cases: signal 11 ...".
+// headline returns the finding in one line, such as "CHANGED (TARGET-CRASH) in 7 cases: signal 11 ...".
 func (f *finding) headline() string {
 	return fmt.Sprintf("%s in %s: %s", f.label(), f.extent(), visible(f.titled(firstLine(f.title))))
 }
 
-// extent is "7 cases".
+// extent says how often the finding was seen: "7 cases", or in a campaign "2 findings".
 func (f *finding) extent() string {
 	if f.ofCampaign {
 		return plural.Of(f.count, "finding")
@@ -77,7 +77,7 @@ func unfinished(s *evidence.Summary) string {
 	return text
 }
 
-// openText names the first few open entries.
+// openText names the first few entries of the register that had no ruling when the run was stopped.
 func openText(open []register.Entry) string {
 	const shown = 3
 	var names []string

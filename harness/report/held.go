@@ -1,6 +1,6 @@
 package report
 
-// Held notes that a case has passed so far, and that its result comes at the end of the run.
+// Held tells a printer that a case is no longer running, but that its result is held back until the end of the run.
 func Held(p Printer, name, mode string) {
 	if t, ok := p.(interface{ park(key string) }); ok {
 		t.park(name + " [" + mode + "]")

@@ -12,7 +12,8 @@ func (f *finding) isLeak() bool {
 	return f.hits != nil && f.line == 0 && strings.Contains(f.hits[0].Cause, crash.LeakKind)
 }
 
-// ownLeak returns a step that has the stacks of several leaks with only that of the finding.
+// ownLeak returns step with only the stack of the leak that the finding is about. A step can have the stacks of several leaks. Any other step is
+// returned as it is.
 func (f *finding) ownLeak(step *evidence.StepEntry) *evidence.StepEntry {
 	if step == nil || step.Target == nil || !f.isLeak() {
 		return step
@@ -27,7 +28,8 @@ func (f *finding) ownLeak(step *evidence.StepEntry) *evidence.StepEntry {
 	return step
 }
 
-// why is the cause of the first case, unless that may be another leak.
+// why returns the text that explains the finding: the cause of its first case. For a leak it is the finding's own title, because the case's cause may
+// name another leak.
 func (f *finding) why() string {
 	if f.isLeak() {
 		return f.hits[0].Title

@@ -20,7 +20,7 @@ const (
 	maxChanged = 24  // lines of a difference
 )
 
-// maxWords is how many words a summary shows besides its entries before anything is unfolded.
+// maxWords limits the words that a summary shows besides its entries, as long as nothing is unfolded, so that it can be read at a glance.
 const maxWords = 80
 
 // Markdown renders a run for a pull request or a CI job summary: the result, what fails the run, and what was compared. The rest is folded.
@@ -120,7 +120,8 @@ func (m *markdown) offer() {
 	m.WriteString("\n</details>\n")
 }
 
-// overview says what was compared, and what keeps the run from proving more. The less urgent lines come only if there is room.
+// overview writes what was compared, and what keeps the run from proving more, such as unfinished cases. The less urgent lines are written only if
+// they fit into [maxWords].
 func (m *markdown) overview() {
 	lines := []string{m.compared()}
 	warnings := []string{unfinished(m.Summary), switchAdvice(m.Summary)}
@@ -212,7 +213,7 @@ type markdown struct {
 	*evidence.Summary
 }
 
-// ruled lists the fixed faults, or the inherited ones.
+// ruled writes a section that lists the fixed failures, or with fixed false the inherited ones.
 func (m *markdown) ruled(title, meaning string, fixed bool) {
 	list := slices.DeleteFunc(m.Ruled(), func(r evidence.Ruled) bool { return r.Fixed != fixed })
 	if len(list) > 0 {
@@ -241,7 +242,8 @@ func (m *markdown) ruled(title, meaning string, fixed bool) {
 	}
 }
 
-// notCompared lists the findings that have kept cases from a verdict, the flaky cases, and the counts with their reasons.
+// notCompared writes the section "Not compared": the findings in open, which have kept cases from a verdict, the flaky cases, and the counts of steps
+// with the reasons why some were not compared.
 func (m *markdown) notCompared(open []finding) {
 	if open == nil && len(m.Unsteady) == 0 && m.Outcomes.Steps == nil {
 		return

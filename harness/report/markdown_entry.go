@@ -16,11 +16,11 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// These are the sizes of a summary from which an entry gets only its heading, and from which it is only counted. A comment on GitHub holds
-// 65,536 characters.
+// Once a summary is longer than maxFullSize, further entries get only their headings. Beyond maxEntriesSize they are only counted. A comment on GitHub
+// holds 65,536 characters.
 const maxFullSize, maxEntriesSize = 40 << 10, 50 << 10
 
-// list writes findings as a numbered list. The first few, as many as open says, show their situation and both answers unfolded.
+// list writes findings as a numbered list. For the first open findings, the situation and both answers are unfolded.
 func (m *markdown) list(all []finding, open int) {
 	brief := false
 	for i := range all {
@@ -131,7 +131,8 @@ func (f *finding) claim() string {
 	return "**" + sentence(f.hits[0], f.change) + "**"
 }
 
-// gained lists the options that a command has gained between two releases, if that is the finding. One that is always refused is no gain.
+// gained lists the options that a command has gained between two releases, if that is what the finding shows. An option that the target always refuses
+// does not count.
 func (f *finding) gained() string {
 	accepted := func(h evidence.Hit) bool { return h.Cell.Options != "" && !strings.HasPrefix(h.Got, "-") }
 	if !f.change || !slices.ContainsFunc(f.hits, accepted) {
@@ -140,7 +141,7 @@ func (f *finding) gained() string {
 	return strings.Join(f.hits.Options(), ", ")
 }
 
-// others has a line for each further difference of the finding. Commands that differ alike or are missing too share one.
+// others has a line for each further difference of the finding. Commands that differ in the same way share one line, and so do missing commands.
 func (f *finding) others() (lines []string) {
 	var missing []string
 	var alike []string
@@ -185,7 +186,7 @@ func (f *finding) remark() string {
 	return f.hits[0].Remark
 }
 
-// leadUp returns the step of a finding, after those that explain it.
+// leadUp returns the lines of a transcript that ends with the finding's step, and has the earlier steps that explain it.
 func (f *finding) leadUp(step *evidence.StepEntry) []string {
 	if f.isCell() { // a cell depends on no earlier row
 		return []string{readable(step.Text)}
@@ -233,8 +234,8 @@ func transcript(c *evidence.CaseEntry, step *evidence.StepEntry) (lines []string
 	return append(lines, readable(step.Text))
 }
 
-// setsUp reports whether a step is the last to start a node from files, or the last to send a packet with a body. Later answers often
-// mean nothing without them.
+// setsUp reports whether steps[i] is the last step that starts a node from files, or the last that sends a packet with a body. A transcript keeps such
+// a step, because later answers often mean nothing without it.
 func setsUp(steps []evidence.Brief, i int) bool {
 	isNode := func(b evidence.Brief) bool { return strings.HasPrefix(b.Text, "node ") }
 	return steps[i].Input != "" && !slices.ContainsFunc(steps[i+1:], func(b evidence.Brief) bool {
@@ -242,7 +243,8 @@ func setsUp(steps []evidence.Brief, i int) bool {
 	})
 }
 
-// reconfigures reports whether the first step is among the last few that have changed the topology, or among those for a setting.
+// reconfigures reports whether steps[0] is one of the last few successful CLUSTER commands in steps, or one of the last few CONFIG SET. A transcript
+// keeps those, because later answers depend on them.
 func reconfigures(steps []evidence.Brief) bool {
 	return slices.ContainsFunc([]string{" CLUSTER ", " CONFIG SET "}, func(command string) bool {
 		inert := func(b evidence.Brief) bool { return b.Answer != "+OK" || !strings.Contains(b.Text, command) }
@@ -252,7 +254,7 @@ func reconfigures(steps []evidence.Brief) bool {
 
 var setKey = lazyre.New(`(CONFIG )?\bSET ([\w{}:.-]+) `)
 
-// withSlots adds the slots of the keys that a transcript sets, which no reader can work out.
+// withSlots appends a line with the slots of the keys that a transcript sets, because a reader cannot work those out.
 func withSlots(lines []string) []string {
 	var keys []string
 	for _, m := range setKey.FindAllStringSubmatch(strings.Join(lines, "\n"), -1) {

@@ -13,13 +13,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// The facts of snapshots have one name in the line that scripts read, and another for people.
+// The facts of snapshots are called "facts" in the line that scripts read, and have a plainer name for people.
 const (
 	factsForScripts = "facts"
 	factsForPeople  = "values in cluster states"
 )
 
-// counted says what became of the steps, the final states and their facts. A stored summary may lack these counts.
+// counted returns the counts of the steps, the final states and their facts, each formatted by format. It returns nil for an old summary that lacks
+// these counts.
 func counted(s *evidence.Summary, factsName string, format func(outcome.Tally) string) (out []fact) {
 	if s.Outcomes.Steps == nil {
 		return nil
@@ -43,7 +44,7 @@ func inWords(t outcome.Tally) string { return t.ByWord().String() }
 
 const howToShow = "to see it, run locally or set " + evidence.ShippedVariable + "=show"
 
-// sightings returns the findings of fuzzers that pass because they hardly ever returned.
+// sightings returns the findings of fuzzers that pass because their reruns have hardly ever shown them again.
 func sightings(s *evidence.Summary) []evidence.CaseEntry {
 	return slices.DeleteFunc(slices.Clone(s.Cases), func(c evidence.CaseEntry) bool {
 		seldom := c.Outcomes.Has(outcome.Sighted) || s.Campaign != nil && c.Outcomes.Has(outcome.Rare)
@@ -51,7 +52,7 @@ func sightings(s *evidence.Summary) []evidence.CaseEntry {
 	})
 }
 
-// sightingTitle says what has failed, unless the summary withholds that.
+// sightingTitle says what has failed in a sighting. In a public summary, which withholds that, it returns a general phrase.
 func sightingTitle(c *evidence.CaseEntry) string {
 	if c.Cause == outcome.Shipped || c.Cause == outcome.MayHaveShipped {
 		return "a failure that may be in both builds"
@@ -59,7 +60,8 @@ func sightingTitle(c *evidence.CaseEntry) string {
 	return safetext.Ellipsis(visible(c.Cause), maxCause)
 }
 
-// asides has a line for each fault that is inherited or fixed, and for each of a fuzzer that did not repeat.
+// asides has a line for each thing that went wrong without being a finding: an inherited or a fixed failure, or a fuzzer's failure that did not
+// repeat.
 func asides(s *evidence.Summary) (out []fact) {
 	for _, r := range s.Ruled() {
 		if s.Campaign != nil && r.Cases[0].Bad() && r.Title != outcome.Shipped { // it is among the findings
@@ -105,7 +107,7 @@ func withoutFixesInControl(s *evidence.Summary) *evidence.Summary {
 	return &shown
 }
 
-// switchAdvice says if --new would turn the run green.
+// switchAdvice returns a sentence that says that the run would pass with --new, or "" if it would not.
 func switchAdvice(s *evidence.Summary) string {
 	if isControl(s) || !s.Live {
 		return ""
@@ -202,7 +204,7 @@ func outcomesMarkdown(s *evidence.Summary) string {
 	return b.String()
 }
 
-// isRuled reports whether the finding is an inherited or a fixed fault, in all its cases.
+// isRuled reports whether the judge has ruled the finding inherited or fixed, in every case that shows it.
 func (f *finding) isRuled() bool {
 	ruling := f.first.Ruling
 	return ruling != "" && (f.fatal || f.class != verdict.Fail || ruling == outcome.FixedAnswer || ruling == outcome.InheritedUnsafe) &&

@@ -49,8 +49,8 @@ var kindMarks = map[string]string{
 	"oracle-crash": "oracle crash", "oracle-hang": "oracle hang", "oracle-corrupt": "oracle broken state",
 }
 
-// causes returns the entries of the run, the most severe first, each with its cases. In a summary without causes, failed cases
-// without a cause are grouped by their output.
+// causes returns the entries of the run, the most severe first, each with its cases. An old summary may have no causes; its failed cases are then
+// grouped by their output.
 func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 	var out []*causeView
 	byKey := map[string]*causeView{}

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// asTarget tells the target from a reference of the same name.
+// asTarget is added to the target's name if the reference has the same name.
 const asTarget = ", as the target"
 
 // sides names the two servers that were compared.
@@ -86,7 +86,8 @@ func facts(s *evidence.Summary) []fact {
 	return append(out, fact{"exit code", fmt.Sprint(s.ExitCode)})
 }
 
-// commandOnce drops the repeated word from the identities of cmd: servers in a text. Stored campaigns are matched by the long form.
+// commandOnce shortens ", command, command " to ", command " in the identities of cmd: servers in a text. The identities themselves must keep the long
+// form, because stored campaigns are matched by it.
 func commandOnce(text string) string {
 	return strings.ReplaceAll(text, ", command, command ", ", command ")
 }

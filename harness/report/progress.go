@@ -13,10 +13,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
-// maxChanges is how many causes with one trend a run names without -v.
+// maxChanges is how many causes a run names for each trend, such as "newly right", without -v.
 const maxChanges = 3
 
-// progressText says what has changed since the cases last ran. A replay says it of every difference.
+// progressText says which causes have come or gone since the same cases last ran. A replay also names the causes that are still there.
 func progressText(s *evidence.Summary, opts Options) string {
 	if s.Progress.Cases == 0 {
 		return ""

@@ -46,7 +46,7 @@ func readable(text string) string {
 	return shortIDs(text)
 }
 
-// shortIDs leaves out the middle of each node id that repeats one or two digits there, as those of cases do.
+// shortIDs shortens the node ids that cases make up, which repeat one or two digits, by leaving out their middle. Random ids stay whole.
 func shortIDs(text string) string {
 	return nodeID.ReplaceAllStringFunc(text, func(id string) string {
 		if id[4:30] != id[6:32] {
@@ -56,14 +56,15 @@ func shortIDs(text string) string {
 	})
 }
 
-// effects says what the lines of a cell are that follow the reply.
+// effects has a phrase for each kind of line that can follow the reply in a cell of the matrix, such as what a replica has received.
 var effects = map[string]string{
 	causekey.Counted:    "What %s adds to the counts in `INFO`",
 	causekey.Replicated: "What a replica receives for %s",
 	causekey.Afterwards: "The node's flags, master and slots after %s",
 }
 
-// sentence says in Markdown what differs in a hit. With change, it speaks of an old and a new release.
+// sentence says in Markdown what differs in a hit, such as "The answer to `GET k`: nil, not `:1`". With change, it says "now" and "before", as suits
+// two releases.
 func sentence(h evidence.Hit, change bool) string {
 	k := causekey.Parse(h.Cause)
 	now, before := "", ", not "
@@ -123,7 +124,8 @@ func sentence(h evidence.Hit, change bool) string {
 	return fmt.Sprintf("%s: %s%s%s%s", subject, now, got, before, want)
 }
 
-// counterName returns the full name of the counter that a hit shows of a family, such as one command's calls.
+// counterName returns the full name of the counter that a hit is about, such as the calls of one command. The hit's cause has only the counter's
+// family.
 func counterName(h evidence.Hit, family string) string {
 	for _, p := range h.In.Phases {
 		for i := range p.Bad {
@@ -148,7 +150,8 @@ func isInside(h evidence.Hit) bool {
 	return len(want) > 1 && len(got) > 1 && want[0] == got[0] && strings.IndexAny(want[0], "*%~>$=") == 0
 }
 
-// contrast names two answers so that they never read the same. Where their short forms do, it quotes them from where they part.
+// contrast returns short descriptions of two answers that never read the same. If the usual short forms are equal, it quotes both answers around the
+// first byte in which they differ.
 func contrast(want, got string) (_, _ string) {
 	if w, g := differingWords(want, got); spoken(w) != spoken(g) {
 		return spoken(w), spoken(g)
@@ -200,7 +203,7 @@ func factMeaning(kind string) string {
 	return "the value " + code(kind) + " in a node's state"
 }
 
-// spoken names the first line of an answer.
+// spoken puts the first line of an answer into words where it can: "$-1" becomes "nil", and "*3" becomes "an array of 3".
 func spoken(line string) string {
 	switch n, err := strconv.Atoi(line[min(1, len(line)):]); {
 	case line == "$-1" || line == "*-1" || line == "_":
@@ -233,7 +236,8 @@ var situations = map[string]string{
 	"paused": "writes are paused", "follow": "the cursor is followed to its end",
 }
 
-// situation puts the name of a cell's column into words. It is silent about keys if the call has none: they all have a hash tag.
+// situation puts the name of a cell's column into words, such as "the slot is migrating; after ASKING". It says nothing about keys if the call has
+// none, which shows in that it has no hash tag.
 func situation(c verdict.Cell) string {
 	var words []string
 	for part := range strings.SplitSeq(c.Situation, "+") {

@@ -3,9 +3,9 @@
 //
 // It only formats the results in package evidence. It starts no process, and reads no file except the summary of a finished run.
 //
-// Causes are joined into entries, which are the same in the terminal, the reports and the baseline. An entry stands for one piece of work,
-// such as "a value, not -MOVED: DUMP, XREAD". Runs and campaigns are written alike: package campaign hands over each finding as a case.
-// People read the seven words of package outcome, but the lines with counts keep their own words, because scripts read them.
+// Causes are joined into entries, which are the same in the terminal, the reports and the baseline. An entry stands for one thing to fix, such as "a
+// value, not -MOVED: DUMP, XREAD". Runs and campaigns are written alike: package campaign hands over each finding as a case. People read the seven
+// words of package outcome, such as same and changed. The lines for scripts at the end of a log keep older words, such as pass and fail.
 //
 // summary.md begins with what fails the run, the worst first. What is fixed, inherited, accepted or not compared is folded. If the text
 // would not fit into a comment on GitHub, the last entries get only their headings; report.html has all of them in full.
@@ -75,7 +75,8 @@ func New(f Format, w io.Writer, opts Options) Printer {
 	return p
 }
 
-// publicPrinter lets a printer of any format see only public results. progress keeps track of its cases.
+// publicPrinter passes only public results on to a printer of any format, so that a CI log names no failure that a released build may have. progress
+// is the terminal that counts the running cases.
 type publicPrinter struct {
 	Printer
 	progress *terminal

@@ -18,7 +18,7 @@ import (
 
 // This file writes the result, with which a run and a campaign end alike.
 
-// noReference is the witness of a campaign that tests the target alone.
+// noReference is the value of [evidence.Summary].Witness in a campaign that tests the target alone.
 const noReference = "none"
 
 // endings has a word for each exit code.
@@ -29,7 +29,8 @@ var endings = map[int]string{
 // maxLeftOut is how many reasons the result names without -v, so that it fits a screen.
 const maxLeftOut = 4
 
-// resultText says how a run has ended, what it has tested and left out, and what to do next. Scripts read the lines that follow that.
+// resultText says how a run has ended, what it has tested and left out, and what to do next. The lines for scripts follow, and last the path of the
+// report.
 func resultText(s *evidence.Summary, list []finding, dir string, opts Options) string {
 	duration := ""
 	if !opts.forScripts() { // otherwise the lines for scripts have it
@@ -71,7 +72,8 @@ func resultText(s *evidence.Summary, list []finding, dir string, opts Options) s
 	return strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n") + "\n"
 }
 
-// clockWarning ends a headline if the target has kept the swarm in real time, where it finds less.
+// clockWarning returns a warning for the end of a headline if the target could not run in virtual time. The swarm then ran in real time, where it
+// finds less. Otherwise it returns "".
 func clockWarning(s *evidence.Summary) string {
 	if slices.ContainsFunc(s.LeftOut, func(line string) bool { return strings.Contains(line, clock.OnlyTargetIsReal) }) {
 		return "; " + clock.OnlyTargetIsReal
@@ -79,7 +81,8 @@ func clockWarning(s *evidence.Summary) string {
 	return ""
 }
 
-// nothingFound concludes a campaign that has passed.
+// nothingFound returns the last line of a campaign that has passed. It says "nothing else" if the result has listed something that does not fail the
+// campaign.
 func nothingFound(s *evidence.Summary) string {
 	listed := len(s.Bugs.Others) > 0 || s.Campaign.Withheld != "" || len(asides(s)) > 0
 	if listed || s.Outcomes.Has(outcome.Accepted) || s.Outcomes.Steps.Waiting() > 0 {
@@ -88,7 +91,7 @@ func nothingFound(s *evidence.Summary) string {
 	return "nothing was found"
 }
 
-// ending is the word for the exit code, with the reason unless the findings are that.
+// ending returns the word for the exit code, such as "failed". It adds the reason, unless the findings above the result make that obvious.
 func ending(s *evidence.Summary, list []finding) string {
 	word := endings[s.ExitCode]
 	switch {
@@ -119,13 +122,13 @@ func allInherited(list []finding) bool {
 	return len(list) > 0 && !slices.ContainsFunc(list, func(f finding) bool { return f.word() != outcome.WordInherited })
 }
 
-// hasTooManyRare reports whether a campaign is inconclusive for differences of which each alone would pass.
+// hasTooManyRare reports whether a campaign is inconclusive because too many differences did not repeat, although each of them alone would pass.
 func hasTooManyRare(s *evidence.Summary, list []finding) bool {
 	unexplained := s.ExitCode == outcome.ExitInconclusive && len(list) == 0
 	return unexplained && s.Campaign != nil && s.Outcomes.Has(outcome.Unconfirmed)
 }
 
-// whyUnfinished is empty if a run or a campaign has done all that it was asked to.
+// whyUnfinished says why a run or a campaign has ended early, such as "stopped by --max-time 1m0s". It is empty if all the work was done.
 func whyUnfinished(s *evidence.Summary) string {
 	switch {
 	case s.Campaign != nil:
@@ -145,7 +148,7 @@ func onlyUnsafe(s *evidence.Summary) bool {
 	return len(s.Cases) > 0 && !slices.ContainsFunc(s.Cases, func(c evidence.CaseEntry) bool { return c.Profile != profile.Unsafe })
 }
 
-// tested names the sides, and counts the cases or the inputs by their words.
+// tested returns the text of the line "tested:", such as "slotnode 8.6.3 against redis 8.6.3; 12 cases: 11 same, 1 changed".
 func tested(s *evidence.Summary) string {
 	who, against := sides(s)
 	who = strings.TrimSuffix(who, asTarget)
@@ -160,7 +163,7 @@ func tested(s *evidence.Summary) string {
 	return who + "; " + amount(s)
 }
 
-// amount is "12 cases: 11 same, 1 changed".
+// amount counts the cases of a run, or the inputs of a campaign, by their words: "12 cases: 11 same, 1 changed".
 func amount(s *evidence.Summary) string {
 	all, counts := plural.Of(len(s.Cases)+len(s.NotRun), "case"), casesByWord(s)
 	if s.Campaign != nil {
@@ -169,7 +172,7 @@ func amount(s *evidence.Summary) string {
 	return strings.TrimSuffix(all+": "+counts.String(), ": ")
 }
 
-// leftOut has a line for each reason why less was tested than could be. Those that cost most cases come first.
+// leftOut has a line for each reason why the run has tested less than it could have. The reasons that cost the most cases come first.
 func leftOut(s *evidence.Summary) []string {
 	lines, cases := slices.Clone(s.LeftOut), map[string]int{}
 	if s.Campaign != nil {

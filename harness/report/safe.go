@@ -11,7 +11,8 @@ import (
 // styleCode matches the escape sequences that set colors and weights.
 var styleCode = lazyre.New(`\x1b\[[0-9;]*m`)
 
-// styledOnly escapes every control character but newlines and styles. It backs up the callers, which escape a server's text themselves.
+// styledOnly escapes every control character except newlines and style codes. Callers already escape a server's text, so this is only a second line of
+// defense.
 func styledOnly(s string) string {
 	var b strings.Builder
 	last := 0
@@ -22,7 +23,8 @@ func styledOnly(s string) string {
 	return b.String() + safetext.Escape(s[last:])
 }
 
-// defuser defuses CI commands last of all, because removing styles can join their parts.
+// defuser is a writer that defuses anything that a CI system would take for a command. It must be the last writer, because removing style codes can
+// join the parts of such a command.
 type defuser struct{ w io.Writer }
 
 func (d defuser) Write(p []byte) (int, error) {

@@ -18,7 +18,7 @@ import (
 // scored reports whether a run is shown with the score of its profiles. One case has no score worth a table.
 func scored(s *evidence.Summary) bool { return len(s.Profiles) > 0 && len(s.Cases) > 1 }
 
-// profileHeading heads the column of the profiles, and says if their rows lack cases.
+// profileHeading returns the heading of the first column of the table of profiles. It says so if only some of the profiles' cases have run.
 func profileHeading(s *evidence.Summary) string {
 	if s.Unselected > 0 || s.Progress.KeptCases > 0 || s.Interrupted {
 		return "profile (selected cases)"
@@ -26,7 +26,7 @@ func profileHeading(s *evidence.Summary) string {
 	return "profile"
 }
 
-// nextHeading heads the column of [next].
+// nextHeading returns the heading of the column that [next] fills, or "" if that column is empty.
 func nextHeading(sum *evidence.Summary) string {
 	if !slices.ContainsFunc(sum.Profiles, func(s evidence.Score) bool { return next(sum, s) != "" }) {
 		return ""
@@ -42,7 +42,7 @@ func next(sum *evidence.Summary, s evidence.Score) string {
 	return fmt.Sprintf("%s (%s)", ansi.Truncate(visible(toImplement(sum, s.Next)), maxCause, "…"), plural.Of(s.NextCases, "case"))
 }
 
-// toImplement names a cause for the one who has to fix it.
+// toImplement names a cause in the words of someone who has to fix it, for example as the name of the missing command.
 func toImplement(sum *evidence.Summary, cause string) string {
 	key := causekey.Parse(cause)
 	at := slices.IndexFunc(sum.Causes, func(e evidence.CauseEntry) bool { return e.Cause == cause })
@@ -139,7 +139,7 @@ func scoreRows(s *evidence.Summary) (rows []scoreView) {
 	return rows
 }
 
-// markNotRun relabels a finding that kept its first case from running.
+// markNotRun changes the title of a finding that has kept its first case from running, so that it names the missing feature or the failed set-up.
 func (f *finding) markNotRun(e *evidence.CauseEntry) {
 	if f.ofCampaign && e.Kind == verdict.Lacks {
 		f.notRun, f.title, f.evidence = true, "the target "+e.Cause, e.Title
@@ -155,7 +155,8 @@ func (f *finding) markNotRun(e *evidence.CauseEntry) {
 	}
 }
 
-// stopped reports whether the step on a line is what ended a case that was not run. The steps before a later part of the set-up may have others.
+// stopped reports whether the step on a line is the one that ended a case which was not run. It must be the last step that did not pass, because
+// earlier steps may have differences of their own.
 func stopped(c *evidence.CaseEntry, line int) bool {
 	last := 0
 	for _, p := range c.Phases {

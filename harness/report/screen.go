@@ -18,9 +18,10 @@ import (
 const (
 	// maxFull is the most findings for which the expected and actual answers are printed. With more, each gets one line.
 	maxFull = 3
-	// A table has between minLines and maxLines rows, as the terminal allows besides the otherLines that follow it.
+	// The table of findings has between minLines and maxLines rows. On a terminal it gets the lines that remain after otherLines, which the rest of
+	// the result needs.
 	minLines, maxLines, otherLines = 3, 15, 21
-	// logWidth is the width of a table that is not written to a terminal. Below placeWidth it leaves out the places.
+	// logWidth is the width of a table that is not written to a terminal. A table narrower than placeWidth leaves out the column "first in".
 	logWidth, placeWidth = 130, 100
 )
 
@@ -49,10 +50,10 @@ func writeFindings(b *strings.Builder, s *evidence.Summary, bad []finding, opts 
 	writeLacking(b, all)
 }
 
-// writeTable prints a line for each of the most severe findings, and counts the others. What keeps cases from running by design or for
-// want of a feature shares one line.
+// writeTable prints a row for each of the most severe findings, and counts the others. The findings that only say that a feature is missing share one
+// line.
 func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Options) {
-	list := slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return f.isLack() && f.lead[0] == 0 })
+	list := slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return f.isLack() && f.lead.tier == tierOther })
 	rows, width := maxLines, opts.lineWidth()
 	if opts.Live {
 		rows = min(maxLines, max(minLines, cmp.Or(opts.Height, 100)-otherLines))
@@ -112,10 +113,10 @@ func (f *finding) example(width int) string {
 	return line("the first: ", step.Text) + line("  want     ", f.hits[0].Want) + line("  got      ", f.hits[0].Got)
 }
 
-// isLack reports whether the finding keeps cases from running by design or for want of a feature.
+// isLack reports whether the finding is something that the target lacks, such as a feature, and that keeps cases from running.
 func (f *finding) isLack() bool { return f.notRun && f.severity == causekey.Missing && !f.ofCampaign }
 
-// rank is the word in the first column.
+// rank returns the word in the first column of the table: the finding's severity, such as "routing" or "crash", or else its word, such as "inherited".
 func (f *finding) rank() string {
 	switch {
 	case f.class == verdict.OracleFault || f.severity == 0 || f.isRuled():
@@ -155,7 +156,8 @@ func (f *finding) summary() string {
 	return firstLine(f.title)
 }
 
-// withoutCommonStart shortens the two values in a title if they begin alike for so long that a row would show no difference.
+// withoutCommonStart replaces the common beginning of the two values in a title by "…" if that beginning is so long that the row would be cut off
+// before the values differ.
 func (f *finding) withoutCommonStart(title string) string {
 	const long = 24
 	if f.hits == nil {

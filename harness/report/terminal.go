@@ -44,7 +44,8 @@ type Options struct {
 	HideShipped bool
 }
 
-// forScripts reports whether the output has the lines that count by verdicts and outcomes. On a terminal they take -v.
+// forScripts reports whether the output has the lines for scripts, such as "12 pass, 1 fail in 4.2s". A log always has them, and a terminal only with
+// -v.
 func (o Options) forScripts() bool { return !o.Live || o.Verbose }
 
 // lineWidth is the width to which the rows of a table are cut.
@@ -64,7 +65,7 @@ func Terminal(f *os.File) Options {
 // plainPeriod is how often progress is written to a log. CI systems kill a job that is silent for a few minutes.
 const plainPeriod = 30 * time.Second
 
-// maxNamed is how many cases a terminal names while they run. The end of the run has the causes of all.
+// maxNamed is how many cases that did not pass get a line on a terminal while the run goes on. The end of the run lists the causes of all.
 const maxNamed = 3
 
 // maxCause is how many columns of a cause the line of a case shows.
@@ -204,7 +205,8 @@ func (t *terminal) worthALine(e *evidence.CaseEntry, reported bool) bool {
 	return e.Bad() && !(reported && t.opts.Live)
 }
 
-// Pending tells a printer that a case has ended without passing, and that [Printer.Done] follows once its cause is confirmed.
+// Pending tells a printer that a case has ended without passing, and is waiting for reruns. [Printer.Done] follows once those have confirmed or
+// dismissed its cause.
 func Pending(p Printer, name, mode string) {
 	if t, ok := p.(interface{ hold(key string) }); ok {
 		t.hold(name + " [" + mode + "]")
@@ -228,7 +230,7 @@ func (t *terminal) stopped(key string) {
 	}
 }
 
-// reported reports whether earlier lines showed all causes of a case, and marks them as shown.
+// reported reports whether earlier lines have already shown every cause of a case. It also marks those causes as shown.
 func (t *terminal) reported(e *evidence.CaseEntry) bool {
 	all := len(e.Causes) > 0
 	for _, c := range e.Causes {
@@ -295,7 +297,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	return err
 }
 
-// Tally is one line of counts: "12 pass, 1 fail, 3 skip in 4.2s".
+// Tally returns the line for scripts that counts the cases by verdict: "12 pass, 1 fail, 3 skip in 4.2s".
 func Tally(s *evidence.Summary) string {
 	if s.Campaign != nil {
 		return visible(s.Campaign.Counts)
@@ -327,7 +329,8 @@ func Tally(s *evidence.Summary) string {
 	return line
 }
 
-// caseLine is the line for one case. It omits a cause that has already been reported. With verbose it has the verdict in place of the word.
+// caseLine returns the line for one case, such as "changed  redirect/moved [strict]  0.1s  CAUSE". If reported is set, it omits the cause. With
+// verbose, the line begins with the verdict, such as fail, in place of the word.
 func caseLine(e *evidence.CaseEntry, reported, verbose bool) string {
 	label := string(e.Verdict)
 	if !verbose {
@@ -375,7 +378,7 @@ func perSecond(rate float64) string {
 	return fmt.Sprintf("%.3g/s", rate)
 }
 
-// progress is "37/120 done, 2 running, 12/s, 7s left, 1 changed, 2 to confirm  redirect/x ...".
+// progress returns the progress line, such as "37/120 done, 2 running, 12/s, 7s left, 1 changed, 2 to confirm", followed by the running cases.
 func (t *terminal) progress() string {
 	elapsed := t.opts.Now().Sub(t.begun)
 	parts := []string{fmt.Sprintf("%d done", t.done)}
@@ -388,7 +391,7 @@ func (t *terminal) progress() string {
 	if t.total > 0 {
 		parts = append(parts, duration(elapsed.Round(time.Second)))
 	}
-	if rate := float64(t.done) / elapsed.Seconds(); elapsed > 0 && t.done > 0 && other == nil { // the pace of the cases says nothing about that
+	if rate := float64(t.done) / elapsed.Seconds(); elapsed > 0 && t.done > 0 && other == nil { // the rate of the cases says nothing about the other work
 		parts = append(parts, perSecond(rate))
 		if left, ok := t.pace.left(elapsed, t.done, t.total); ok {
 			parts = append(parts, duration(left.Round(time.Second))+" left")

@@ -18,9 +18,10 @@ type untestedPart struct {
 	Items []string
 	// Rows is set if each item needs a line of its own.
 	Rows bool
-	// Minor is set for what is much the same in every run. The terminal leaves it out, and the pages collapse it.
+	// Minor is set for a part that is much the same in every run. The terminal leaves such a part out, and the pages collapse it.
 	Minor bool
-	// Urgent is set for the changed lines that did not run or were deleted, and for a doubt about those lists. The shortest summary has it.
+	// Urgent is set for the changed lines that did not run or were deleted, and for any doubt about those lists. Even the shortest summary has such a
+	// part.
 	Urgent bool
 }
 
@@ -37,7 +38,7 @@ func untested(s *evidence.Summary) (parts []untestedPart) {
 	return slices.Concat(parts, nameParts(u.Commands, "command", "sends", bundled), nameParts(u.Directives, "directive", "sets", true))
 }
 
-// coverageDoubts says why a line may have run, or would have, although no counter shows it.
+// coverageDoubts gives the reasons why the coverage may be incomplete, so that a line without a count may have run after all.
 func coverageDoubts(s *evidence.Summary) (parts []untestedPart) {
 	c := s.Untested.Coverage
 	if c.Error != "" {
@@ -115,7 +116,7 @@ func coverageParts(s *evidence.Summary) []untestedPart {
 	}, func(p untestedPart) bool { return len(p.Items) == 0 }))
 }
 
-// splitUncounted lists the deleted code apart from the other changes without a counter. places counts those others.
+// splitUncounted splits the changes that have no coverage counter into deleted code and all others. places is the number of those others.
 func splitUncounted(changes *evidence.Changes) (uncounted, deleted []string, places int) {
 	for _, g := range changes.Uncounted {
 		if item := g.File + ":" + g.Ranges(); g.Function == overview.Deleted {
@@ -127,8 +128,8 @@ func splitUncounted(changes *evidence.Changes) (uncounted, deleted []string, pla
 	return uncounted, deleted, places
 }
 
-// gapAnnotations returns a workflow command for each function with changed lines that never ran. A part of a run has none, because the
-// rest may run them.
+// gapAnnotations returns a workflow command for each function with changed lines that never ran. A shard or a stopped run gets none, because the other
+// cases may run those lines.
 func gapAnnotations(s *evidence.Summary) (out []string) {
 	if s.Untested == nil || s.Untested.Coverage == nil || s.Untested.Coverage.Changes == nil || coverageDoubts(s) != nil {
 		return nil
@@ -142,7 +143,8 @@ func gapAnnotations(s *evidence.Summary) (out []string) {
 	return out
 }
 
-// nameParts splits the names by what has and uses them. minorAlone is for the one list that there is without a live reference.
+// nameParts returns the parts about commands or directives that no case uses, or that only the target has. Without a live reference there is only one
+// list, and minorAlone says whether that list is minor.
 func nameParts(n *evidence.Names, noun, verb string, minorAlone bool) (parts []untestedPart) {
 	if n == nil {
 		return nil

@@ -26,10 +26,10 @@ func wordOf(c *evidence.CaseEntry) outcome.Word {
 	return wordOfVerdict(c.Verdict)
 }
 
-// wordOfVerdict is the word if no more is known, as of a phase.
+// wordOfVerdict returns the word for a verdict alone. It is for things that have no outcomes, such as a phase of a case.
 func wordOfVerdict(v verdict.Verdict) outcome.Word { return v.Outcome().Word() }
 
-// stepsAndEnd returns the outcomes that decide a case.
+// stepsAndEnd returns the outcomes that decide a case: those of its steps and of its final state.
 func stepsAndEnd(c *evidence.CaseEntry) (all outcome.Tally) {
 	all.Merge(c.Outcomes.Steps)
 	all.Merge(c.Outcomes.Ends)
@@ -96,7 +96,8 @@ func (f *finding) word() outcome.Word {
 	return wordOfVerdict(f.class)
 }
 
-// label heads a finding: its word, and the kind of failure if it is worse than a difference. A fuzzer's failure is a new bug.
+// label returns the heading of a finding, such as "CHANGED (TARGET-CRASH)": its word, and the kind of failure if it is worse than a difference. A
+// campaign without a reference says "NEW", and one with --bugs gives the bug's status.
 func (f *finding) label() string {
 	word := string(f.word())
 	if f.word() == outcome.WordChanged && f.first.Bug != nil && f.first.Bug.Status != "" {

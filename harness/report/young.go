@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// This file puts first, and into sentences, what the author of a young server must fix first.
+// This file helps the author of an unfinished server: it moves the findings to the top that must be fixed first, and says in a sentence what is wrong.
 
 // maxBlockers is how many failed set-ups come before the differences.
 const maxBlockers = 3
@@ -20,8 +21,24 @@ const maxBlockers = 3
 // formsClusters matches the commands without which a client such as redis-cli cannot form a cluster or migrate a slot.
 var formsClusters = lazyre.New(`^CLUSTER (ADDSLOTS|ADDSLOTSRANGE|MEET|REPLICATE|SETSLOT)$`)
 
-// leadWithWorst moves up, behind the crashes, what stops clients and then the set-ups that keep most cases from running. A set-up in
-// which one of [formsClusters] is refused does both, so it precedes those that stop only cases.
+// precedence says how far up a finding is listed. The zero value leaves the finding in its place.
+type precedence struct {
+	tier int
+	// blockedCases is how many cases a failed set-up keeps from running. It orders the findings of one tier.
+	blockedCases int
+}
+
+// The tiers of a precedence. A higher tier is listed first.
+const (
+	tierOther        = iota
+	tierSetUp        // a failed set-up that keeps many cases from running
+	tierClusterSetUp // the same, and it keeps clients from forming a cluster too
+	tierRouting
+	tierCrash
+)
+
+// leadWithWorst sorts the findings that hurt most to the top: crashes, then wrong routing, which stops clients, and then the failed set-ups that keep
+// the most cases from running. A set-up that refuses one of [formsClusters] stops clients too, so it precedes the other set-ups.
 func leadWithWorst(list []finding) {
 	var counts []int
 	for i := range list {
@@ -35,21 +52,23 @@ func leadWithWorst(list []finding) {
 	for i := range list {
 		switch f, n := &list[i], counts[i]; {
 		case f.fatal:
-			f.lead = [3]int{3}
+			f.lead = precedence{tier: tierCrash}
 		case f.severity == causekey.Routing && f.count > 1 && causekey.Parse(f.causes[0]).ShowsWhereKeysAre(): // one case may be an odd one
-			f.lead = [3]int{2}
+			f.lead = precedence{tier: tierRouting}
 		case n >= least:
-			f.lead = [3]int{1, 0, n}
+			f.lead = precedence{tier: tierSetUp, blockedCases: n}
 			if h, _ := f.blocks(); formsClusters.MatchString(h.Subject) && strings.HasPrefix(h.Got, "-") {
-				f.lead[1] = 1
+				f.lead.tier = tierClusterSetUp
 			}
 		}
 	}
-	slices.SortStableFunc(list, func(a, b finding) int { return slices.Compare(b.lead[:], a.lead[:]) })
+	slices.SortStableFunc(list, func(a, b finding) int {
+		return cmp.Or(cmp.Compare(b.lead.tier, a.lead.tier), cmp.Compare(b.lead.blockedCases, a.lead.blockedCases))
+	})
 }
 
-// blocks returns the failed step of the finding that keeps most cases from running, and their number. Each reason why a node does not
-// start counts by itself.
+// blocks returns the failed set-up step of the finding that keeps the most cases from running, and the number of those cases. Each reason why a node
+// does not start counts as a different step.
 func (f *finding) blocks() (worst evidence.Hit, most int) {
 	byReason := map[string][]*evidence.CaseEntry{}
 	for _, h := range slices.Backward(f.hits) {
@@ -77,12 +96,13 @@ func lastWords(title string) string {
 	return title
 }
 
-// plainly says in a sentence what is wrong. It is empty for a change between releases, and if both answers say it better.
+// plainly says in a sentence what is wrong, such as "CLUSTER SLOTS leaves out slots that have an owner". It is empty for a change between releases,
+// and if quoting both answers says it better.
 func (f *finding) plainly() string {
 	if !f.isOwnAnswer() {
 		return ""
 	}
-	if h, n := f.blocks(); f.lead[0] == 1 {
+	if h, n := f.blocks(); f.lead.blockedCases > 0 {
 		what, answer := causekey.Parse(h.Cause).Command()+" is wrong", h.Got+", not "+h.Want
 		if _, step := badStep(h.In, h.Line); h.Subject == "node" {
 			what, answer = "A node does not start", lastWords(h.Title)
@@ -112,7 +132,7 @@ func (f *finding) plainly() string {
 	return ""
 }
 
-// isOwnAnswer reports whether the finding is a wrong answer in a case, of a server that is no build of the reference.
+// isOwnAnswer reports whether the finding is a wrong answer in a case, from a server that is not just another build of the reference.
 func (f *finding) isOwnAnswer() bool {
 	return !f.change && !f.ofCampaign && f.hits != nil && !f.fatal && f.evidence == "" && !f.hits[0].Follows
 }
