@@ -19,13 +19,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
-// benchmark measures one speed of the tool against the raw ceiling of the same work.
+// benchmark measures the speed of one fuzzer. It compares that with a ceiling: the speed of sending the same bytes over plain sockets.
 type benchmark struct {
 	name, doc string
 	run       func(ctx context.Context, s *sides.Sides, rounds int) ([]reading, error)
 }
 
-// reading is one measured speed. goal is the ratio that is wanted on two idle cores.
+// reading is one measured speed. goal is the fraction of the ceiling that the rate should reach on two idle cores.
 type reading struct {
 	what          string
 	rate, ceiling float64
@@ -93,7 +93,7 @@ func bench(cmd *cobra.Command, named servers.Flags, names []string, rounds int, 
 	return failIf(missed && check, nil)
 }
 
-// printReadings reports whether a goal was missed.
+// printReadings prints the readings of a benchmark, and reports whether any has missed its goal.
 func printReadings(w io.Writer, b benchmark, got []reading) (missed bool) {
 	fmt.Fprintf(w, "%s: %s\n", b.name, b.doc)
 	for _, r := range got {

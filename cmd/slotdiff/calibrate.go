@@ -189,7 +189,7 @@ func (c *calibration) print(result any, asText func(io.Writer) error) error {
 	return asText(c.stdout)
 }
 
-// failIf returns err, or if that is nil and something was missed, exit code 1.
+// failIf returns err if that is not nil. Otherwise it returns an error with exit code 1 if missed is set, and nil if not.
 func failIf(missed bool, err error) error {
 	if err == nil && missed {
 		return exit.Failed(nil)

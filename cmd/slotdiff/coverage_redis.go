@@ -87,7 +87,8 @@ func (c *redisCoverage) run(cmd *cobra.Command, patterns []string) error {
 	return outcome
 }
 
-// runCases prints the run on standard error, which leaves standard output to the report.
+// runCases builds the instrumented Redis, and runs the cases with it as the reference. The run prints to standard error, so that standard output has
+// only the coverage report.
 func (c *redisCoverage) runCases(cmd *cobra.Command, dir rediscov.Dir, patterns []string) error {
 	cases, err := selection.Cases(patterns)
 	if err != nil {

@@ -62,7 +62,7 @@ the output. It does not hide keys, values or addresses.`,
 	return cmd
 }
 
-// decode prints an input, including what precedes an error in it.
+// decode prints the packets and commands in an input. If the input is damaged, it still prints everything before the damage.
 func decode(w io.Writer, in *io.SectionReader, p *traffic.Printer, timeline bool) error {
 	t, readErr := traffic.Read(in)
 	show := p.Print

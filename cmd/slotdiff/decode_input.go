@@ -12,7 +12,7 @@ import (
 // maxInput is the size of the largest input of decode and import.
 const maxInput = 256 << 20
 
-// spareMemory is the size that the heap should stay below, besides twice the size of the input.
+// spareMemory is added to twice the size of the input to give the soft limit of the heap.
 const spareMemory = 56 << 20
 
 // input is what decode or import reads. A capture is read several times, and never held in memory.
@@ -25,7 +25,7 @@ func inMemory(data []byte) input {
 	return input{SectionReader: io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data)))}
 }
 
-// Close closes the input's file, to which nothing is left to write.
+// Close closes the input's file, if it has one. Nothing is written to that file any more, so an error would not matter.
 func (in input) Close() {
 	if in.file != nil {
 		in.file.Close()
@@ -49,7 +49,8 @@ func openInput(name string, stdin io.Reader) (input, error) {
 	return sized(name, f, info.Size())
 }
 
-// spool copies a pipe or a device to a temporary file without a name.
+// spool copies a pipe or a device to a temporary file, because an input is read several times. The file is removed at once, so it cannot be left
+// behind.
 func spool(name string, r io.Reader) (input, error) {
 	f, err := os.CreateTemp("", "slotdiff-input")
 	if err != nil {

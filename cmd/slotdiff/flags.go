@@ -6,10 +6,10 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// A meaning has one flag in every command: --max-time limits the time, --parallel says how much runs at once, --fail-fast stops early,
-// and --format selects JSON. Any other name for such a flag is a hidden alias.
+// The same thing has the same flag in every command: --max-time limits the time, --parallel says how much runs at once, --fail-fast stops early, and
+// --format selects JSON. Any other name for such a flag is a hidden alias, which keeps older scripts working.
 
-// alias adds a hidden name for a flag.
+// alias adds old as a hidden second name for the flag name.
 func alias(f *pflag.FlagSet, old, name string) {
 	flag := f.Lookup(name)
 	f.AddFlag(&pflag.Flag{
@@ -17,7 +17,7 @@ func alias(f *pflag.FlagSet, old, name string) {
 	})
 }
 
-// aliasValue sets a flag through its set, so that it counts as given.
+// aliasValue is the value of an alias. It sets the real flag through the flag set, so that Changed reports the real flag as given.
 type aliasValue struct {
 	pflag.Value
 	flags *pflag.FlagSet

@@ -57,7 +57,8 @@ See docs/reference/fuzzing.md.`,
 // runTurn runs the command of one fuzzer with the flags that slotdiff fuzz was given.
 func runTurn(ctx context.Context, from *cobra.Command, engine string, o fuzzing.Options) (*campaign.Summary, error) {
 	cmd := newFuzzer(engine, from)
-	// A fuzzer has its own default for these, or repeats them in replay commands only if they were given.
+	// These flags are passed on only if the user gave them. Each fuzzer has its own default for some, and repeats the others in replay commands only
+	// if they were given.
 	for _, name := range []string{"parallel", "max-reduce-time", "oracle", "target", "control"} {
 		if flag := from.Flags().Lookup(name); flag.Changed {
 			if err := cmd.Flags().Set(name, flag.Value.String()); err != nil {

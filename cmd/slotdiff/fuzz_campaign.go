@@ -102,15 +102,15 @@ func garbageFlags(fl *pflag.FlagSet, o *fuzzing.Options) {
 	newFlag(fl, &o.Rules)
 }
 
-// campaignOf completes the options with what a command has besides the values of its flags.
+// campaignOf adds to the options of a campaign what does not come from flag values, such as the command line and the output streams.
 func campaignOf(cmd *cobra.Command, o fuzzing.Options) fuzzing.Options {
 	o.Args, o.Output, o.TargetGiven = commandLine(), outputOf(cmd, o.Output), cmd.Flags().Changed("target")
 	o.ReplayOfBug = func(file string) string { return replayOfBug(cmd, o, file) }
 	return o
 }
 
-// replayOfBug returns the command that replays a bug of the collection. It names only the servers that the bug needs, because the collection
-// may have bugs of other fuzzers.
+// replayOfBug returns the command that replays a bug in the folder of --bugs. The command names only the servers that this bug needs, because the
+// folder may have bugs of other fuzzers.
 func replayOfBug(cmd *cobra.Command, o fuzzing.Options, file string) string {
 	words := append([]string{"replay", filepath.Dir(file)}, o.Rules.BaselineWords()...)
 	s, _ := replay.FindSaved([]string{file}, true, cmd.Flags) // a case gives nil, and replay reports a file that cannot be read

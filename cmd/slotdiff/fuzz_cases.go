@@ -14,8 +14,9 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// A long history takes up to half a minute, so a shorter campaign than historyTime would complete no episode with them. A turn need not,
-// so half of that is enough. An episode has one for every mutantsPerHistory mutants.
+// A long history of failovers and migrations takes up to half a minute. A campaign shorter than historyTime would complete no episode that has one, so
+// it gets none. A turn of slotdiff fuzz need not complete its episode, so half that time is enough there. An episode has one history for every
+// mutantsPerHistory mutants.
 const (
 	historyTime       = 45 * time.Second
 	mutantsPerHistory = 3

@@ -21,7 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
-// clusterFuzz are the flags of fuzz cluster, and what it has opened.
+// clusterFuzz holds the flags of fuzz cluster, and the engine and the old server that the command has opened.
 type clusterFuzz struct {
 	cmd                         *fuzzer
 	opts                        cluster.Options
@@ -33,7 +33,7 @@ type clusterFuzz struct {
 const (
 	clusterDuration     = 2 * time.Minute
 	clusterReduceBudget = 3 * time.Minute
-	// clusterReplays is how often --replay runs a schedule that shows nothing.
+	// clusterReplays is how often --replay runs a schedule before it concludes that the schedule no longer fails.
 	clusterReplays = 3
 )
 
@@ -95,7 +95,7 @@ func reduceFor(fl *pflag.FlagSet, d time.Duration) {
 	}
 }
 
-// prepare checks the flags, reads the schedule and opens the old version.
+// prepare checks the flags, reads the schedule of --replay, and opens the server of --upgrade-from.
 func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 	fl, p := c.cmd.Flags(), &c.opts.Plan
 	switch {

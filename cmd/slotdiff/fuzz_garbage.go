@@ -33,7 +33,7 @@ slotdiff fuzz leaks instead, because scripts for earlier releases count packets 
 			TargetOnly: true,
 		},
 	}
-	// This command is an alias of fuzz leaks with --socket, or with its --execs and no flag of a campaign.
+	// For the sake of older scripts, this command runs fuzz leaks instead if it gets --socket, or --execs with no other flag than --seed.
 	engine := &leaks.Engine{}
 	use.InProcess = func() bool {
 		return engine.Socket || cmd.Flags().Changed("execs") && otherFlag(cmd.Command, "seed", "execs") == ""

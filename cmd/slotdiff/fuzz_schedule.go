@@ -64,7 +64,7 @@ the violation. No baseline accepts a panic.`,
 	})
 }
 
-// open checks the flags, reads the schedule and creates the trace.
+// open checks the flags. With --replay, it also reads the schedule, and creates the file of --trace.
 func (f *scheduleFuzz) open() (err error) {
 	f.Options.Plant = sim.Fault(f.fault)
 	switch {
@@ -83,7 +83,7 @@ func (f *scheduleFuzz) open() (err error) {
 	return err
 }
 
-// Close closes the trace.
+// Close closes the file of --trace, if there is one.
 func (f *scheduleFuzz) Close() error {
 	if f.traceFile == nil {
 		return nil

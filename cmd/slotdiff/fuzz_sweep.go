@@ -47,7 +47,8 @@ values is tried.`,
 	})
 }
 
-// referenceOf returns the features of the first of two builds, for the cases that are made from their tables.
+// referenceOf returns the reference's features, without those that the target lacks. The cases that are generated from the two builds' tables use only
+// these.
 func referenceOf(env campaign.Env) feature.Server {
 	reference := env.Reference
 	reference.Lacks |= env.Server.Lacks

@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 )
 
-// campaignUse plugs an engine into the tool: `slotdiff fuzz <name>` with the flags that all campaigns share. An engine with InProcess has no
-// flags for servers, unless TargetOnly is set too.
+// campaignUse describes one engine to [campaignCommand], which makes `slotdiff fuzz NAME` from it, with the flags that all campaigns share. An engine
+// with InProcess gets no flags for servers, unless TargetOnly is set too.
 type campaignUse struct {
 	fuzzing.Fuzzer
 	short, long, example string
@@ -19,20 +19,21 @@ type campaignUse struct {
 	help string
 	// flags adds the engine's own flags. It may be nil.
 	flags func(*pflag.FlagSet)
-	// parallel, if not empty, is the help of --parallel, which the engine gets in its Env.
+	// parallel, if not empty, adds the flag --parallel with this help text. The engine finds the flag's value in its Env.
 	parallel string
-	// favorsChange is set for an engine that reads the Change of its Env.
+	// favorsChange is set for an engine that favors what has changed in the target's source. It adds the flags --base and --clock.
 	favorsChange bool
 }
 
-// fuzzer is the command of one engine. Other commands run it too: slotdiff fuzz for a turn, and replay, reduce and run for a saved file.
+// fuzzer is the command of one engine. Other commands run it too: slotdiff fuzz gives it a turn, and replay, reduce and run use it for a saved trace
+// or schedule.
 type fuzzer struct {
 	*cobra.Command
 	use campaignUse
 	opt fuzzing.Options
 }
 
-// fuzzers has those that other commands run.
+// fuzzers maps the name of each fuzzer that other commands run to the function that makes its command.
 var fuzzers = map[string]func() *fuzzer{
 	"commands": fuzzCommandsCommand, "bus": fuzzBusCommand, "cases": fuzzCasesCommand, "sweep": fuzzSweepCommand, "cluster": fuzzClusterCommand,
 	"swarm": fuzzSwarmCommand, "schedule": fuzzScheduleCommand,
@@ -57,7 +58,7 @@ func newFuzzer(name string, from *cobra.Command) *fuzzer {
 	return f
 }
 
-// run runs the campaign for another command. The summary is nil if none has started.
+// run runs the fuzzer's campaign on behalf of another command. The summary is nil if the campaign could not start.
 func (f *fuzzer) run() (*campaign.Summary, error) {
 	if err := f.PreRunE(f.Command, nil); err != nil {
 		return nil, err

@@ -53,7 +53,7 @@ func featureFlags(f *pflag.FlagSet, g *gate.Options) {
 	f.Var(featuresValue{&g.Without}, "without", "treat these `features` as missing, even if the target has them; slotdiff doctor lists their names")
 }
 
-// featuresValue is a flag that adds to a set. replay reads it back, to pass it on to a fuzzer.
+// featuresValue is the flag --without. Each use adds features to the set. replay reads the value back with String, to pass it on to a fuzzer.
 type featuresValue struct{ set *feature.Set }
 
 func (featuresValue) Type() string { return "func" }

@@ -9,13 +9,13 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// flagGroup is a part of the flags in a help text.
+// flagGroup is a heading in a help text, with the flags that are listed under it.
 type flagGroup struct {
 	title string
 	names []string
 }
 
-// flagGroups orders the flags of a command that has many. A flag that is in none belongs to the command's own point, and comes first too.
+// flagGroups orders the flags of a command that has many. A flag that is in no group is specific to its command, and is listed in the first group.
 var flagGroups = []flagGroup{
 	{"Common", []string{"target", "oracle", "new", "profile", "baseline", "update-baseline", "bugs", "max-time", "fail-fast", "verbose"}},
 	{"Selection", []string{"failed", "command", "list", "shard", "rest-of", "mixes", "resume", "corpus", "execs", "seed"}},
@@ -58,7 +58,7 @@ func grouped(cmd *cobra.Command) []*pflag.FlagSet {
 // isBrief reports whether a help text is to fit on one screen: the command has many flags, and the user asked with --help.
 func isBrief(cmd *cobra.Command) bool { return cmd.Flags().Changed("help") && grouped(cmd) != nil }
 
-// description returns what a help text says before the usage. A brief one has the first paragraph.
+// description returns what a help text says before the usage. A brief help has only the first paragraph of that.
 func description(cmd *cobra.Command) string {
 	if isFirstScreen(cmd) {
 		return rootHelp

@@ -71,7 +71,7 @@ func main() {
 	end(cmp.Or(ownBug(), err))
 }
 
-// end prints the error of a command, which may be nil, and exits with its code.
+// end prints err unless it is nil, and exits with the code that err carries.
 func end(err error) {
 	if err = replay.AbortBisect(os.Args, err); err != nil {
 		printError(os.Stderr, err)
@@ -79,7 +79,8 @@ func end(err error) {
 	os.Exit(exit.Code(err))
 }
 
-// execute runs the command. If slotdiff has run out of something, that replaces the command's own result.
+// execute runs the command. If slotdiff itself has run out of a resource, such as open files, that error replaces the command's result, which cannot
+// be trusted.
 func execute(ctx context.Context) error {
 	defer ownbug.Recover()
 	ctx, stop := resources.Watch(ctx)
@@ -91,7 +92,7 @@ func execute(ctx context.Context) error {
 	return err
 }
 
-// beforeRun adds to what a command does once its flags are parsed.
+// beforeRun has apply called once the flags of cmd are parsed, before the command runs.
 func beforeRun(cmd *cobra.Command, apply func()) {
 	earlier := cmd.PreRunE
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) (err error) {
@@ -106,7 +107,7 @@ func beforeRun(cmd *cobra.Command, apply func()) {
 // maxError is how many bytes of an error are printed. It may quote a server.
 const maxError = 32 << 10
 
-// printError does not wrap lines, because they hold paths and commands that people copy.
+// printError prints the error of a command. It does not wrap lines, because they hold paths and commands that people copy.
 func printError(w io.Writer, err error) {
 	if exit.WithoutCode(err) == nil {
 		return // the command has reported what failed

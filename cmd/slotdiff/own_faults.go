@@ -16,7 +16,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/packettext"
 )
 
-// This file reports the failures of code in this process.
+// This file reports the failures of slotdiff's own code, as opposed to those of a server. The work runs in a child process, the worker, so that the
+// parent can still publish the results if the worker dies.
 
 // ownBug returns the error for a panic of slotdiff, or nil if there was none.
 func ownBug() error {
@@ -27,7 +28,7 @@ func ownBug() error {
 	return fmt.Errorf("%w\n%s", p, ownbug.Notice)
 }
 
-// afterCrash finishes the run of a worker that the runtime has ended, and returns the error for that.
+// afterCrash publishes the results so far of a worker that has crashed, and returns the error that tells the user.
 func afterCrash(worker *ownbug.Ending) error {
 	switch dir, err := salvage.Publish(worker.Kept, "a bug in slotdiff"); {
 	case err != nil:
@@ -38,7 +39,7 @@ func afterCrash(worker *ownbug.Ending) error {
 	return errors.New(ownbug.Notice)
 }
 
-// afterExit finishes the run of a worker that was interrupted, and has had no time to do that itself.
+// afterExit publishes the results so far of a worker that was interrupted, and had no time to do that itself.
 func afterExit(worker *ownbug.Ending) {
 	if worker.Code != exit.Code(errTooLate) {
 		return
@@ -48,8 +49,8 @@ func afterExit(worker *ownbug.Ending) {
 	}
 }
 
-// reportFaults prints the faults of shared code that no run directory has, because the command writes none or has not got that far, and saves
-// their cases. They turn the command's result, which is err, into a failure.
+// reportFaults prints the bugs in the code that slotdiff shares with the bundled node, and saves a case for each. It handles only those that no run
+// directory has, because the command writes none or has not got that far. err is the command's result; any such bug turns it into a failure.
 func reportFaults(w io.Writer, err error) error {
 	faults := guard.Take(nil)
 	if faults == nil {

@@ -92,7 +92,8 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 	return cmd
 }
 
-// checkReference reports an error unless the answers of a server belong where the flags say: in the cases, or in the directory dir.
+// checkReference returns an error unless the answers of the server id may be saved where the flags say: in the case files, or in dir, the value of
+// --answers.
 func checkReference(list []*scenario.Case, dir string, id oracle.Identity) error {
 	recorded := oracle.RecordedRelease()
 	if dir != "" && id.SameRelease(recorded) {

@@ -104,7 +104,7 @@ func reduceCase(ctx context.Context, o running.Options, c *scenario.Case, budget
 	return nil
 }
 
-// reduceSaved reduces a trace or a schedule, for the bug that it was saved for.
+// reduceSaved reduces a saved trace or schedule, as long as it still shows the bug that it was saved for.
 func reduceSaved(from *cobra.Command, o running.Options, in *replay.Saved, budget time.Duration, output string) error {
 	if in.Fuzzer == "schedule" {
 		if err := o.Servers.RefuseForSimulator(in.File); err != nil {

@@ -131,13 +131,13 @@ func (r *replayer) note(format string, args ...any) {
 	fmt.Fprintln(r.cmd.ErrOrStderr(), safetext.Line(fmt.Sprintf(format, args...)))
 }
 
-// replayFlags returns the definitions by which a recorded command is read.
+// replayFlags returns the flags of the command replay, with which a recorded replay command is parsed.
 func replayFlags() *pflag.FlagSet {
 	cmd, _, _ := root().Find([]string{"replay"}) // it exists
 	return cmd.Flags()
 }
 
-// adopt sets the flags of a record that the user has not given.
+// adopt takes over the flags of a recorded replay command, except for those that the user has given.
 func (r *replayer) adopt(record replay.Record) error {
 	recorded, control, err := record.Flags(replayFlags())
 	if err != nil {
@@ -168,7 +168,7 @@ func (r *replayer) adopt(record replay.Record) error {
 			if !r.canAdoptBaseline(f.Value) {
 				continue
 			}
-		default: // --allow-net too is only for the user to give
+		default: // a record must not set any other flag, least of all --allow-net
 			r.note("left out: the run's --%s %s", f.Name, f.Value)
 			continue
 		}
@@ -194,7 +194,7 @@ func (r *replayer) canAdoptBaseline(name string) bool {
 	return err == nil
 }
 
-// explain adds to an error that came before any verdict that the servers were not the user's choice.
+// explain adds a hint to an error that came before any verdict: the servers were taken from the recorded run, and the user can name others.
 func (r *replayer) explain(err error) error {
 	if err == nil || exit.HasCode(err) || r.adoptedServers == nil {
 		return err

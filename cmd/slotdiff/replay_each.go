@@ -17,7 +17,7 @@ import (
 
 // This file replays the folders that stand for several inputs: a bug with its variants, and a campaign with its findings.
 
-// replayEach replays the inputs of such a folder until one fails. Any other arguments are replayed as they are.
+// replayEach replays the inputs in the folder of a bug or a campaign, until one fails. Any other arguments are replayed as one input.
 func replayEach(cmd *cobra.Command, opt *running.Options, args []string, bisect bool) (first error) {
 	inputs := inputsOf(cmd, args, bisect)
 	if inputs == nil {
@@ -36,7 +36,8 @@ func replayEach(cmd *cobra.Command, opt *running.Options, args []string, bisect 
 	return first
 }
 
-// inputsOf returns nil unless the arguments name such a folder. A bisection follows one failure, so the user must choose among findings.
+// inputsOf returns the inputs in the folder of a bug or a campaign, or nil if the arguments name neither. With --bisect it also returns nil for a
+// campaign: a bisection follows one failure, so the user must choose among the findings.
 func inputsOf(cmd *cobra.Command, args []string, bisect bool) []string {
 	switch {
 	case len(args) > 1:

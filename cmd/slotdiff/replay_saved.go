@@ -67,7 +67,8 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 	return r.seen.DespitePass(s.File, false)
 }
 
-// bisectPair runs a finding once on two builds. It leaves the baseline out, which could accept the finding.
+// bisectPair runs a finding that is a difference between two builds once, for git bisect. It leaves the baseline out, because that could accept the
+// finding.
 func (r *replayer) bisectPair(s *replay.Saved) error {
 	isReference := func(f replay.Flag) bool { return f.Name == "oracle" }
 	if !r.cmd.Flags().Changed("oracle") && !slices.ContainsFunc(s.Recorded, isReference) {

@@ -133,7 +133,7 @@ func completeRequest(cmd *cobra.Command, args []string, o running.Options, r *ru
 	return chooseEpisodes(cmd.Flags(), &r.Episodes, o, len(args) == 0 && len(r.Profiles) == 0 && r.Failed == nil)
 }
 
-// printSelection is run --list.
+// printSelection lists what a run would select, for run --list.
 func printSelection(ctx context.Context, o running.Options, r running.Request) error {
 	selected, err := running.Select(ctx, o, r)
 	if err != nil {

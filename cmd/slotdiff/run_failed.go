@@ -22,7 +22,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// repeatedFlags say what is tested and how it is judged. The others select cases, write files or, as --allow-net, are for the user to give.
+// repeatedFlags are the flags that --failed takes over from the earlier run: those that say what is tested and how it is judged. The other flags
+// select cases or write files. --allow-net is left out because only the user may grant it.
 var repeatedFlags = []string{
 	"target", "oracle", "new", "base", "allow-additions", "baseline", "mode", "seed", "tls", "topology-hook", "without", "slowdown",
 	"mixes", "pace", "lag", "parallel", "retries", "again", "fail-flaky", "fail-unsteady",
@@ -64,7 +65,7 @@ func isRunDir(dir string) bool {
 	return err == nil
 }
 
-// lastRun returns the newest directory of the command run. With sameTarget, it must have tested opt.Servers.Target.
+// lastRun returns the newest run directory that slotdiff run has written. With sameTarget, that run must have tested opt.Servers.Target.
 func lastRun(opt *running.Options, sameTarget bool) (string, error) {
 	entries, err := os.ReadDir(opt.Output.Dir) // their names begin with the time
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

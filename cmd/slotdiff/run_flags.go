@@ -57,7 +57,7 @@ func untestedFlags(f *pflag.FlagSet, u *untested.Options) {
 	f.BoolVar(&u.FailUnreached, "fail-unreached", false, "fail if the target has a new command or directive that the run did not test")
 }
 
-// invokedAs completes the options with what a command has besides its flags.
+// invokedAs adds to the options of a run what does not come from flags: the command's name, the command line and the output streams.
 func invokedAs(cmd *cobra.Command, o running.Options) running.Options {
 	o.Command, o.Args, o.Output = cmd.Name(), commandLine(), outputOf(cmd, o.Output)
 	return o

@@ -19,7 +19,7 @@ import (
 
 // This file translates the flags of replay, reduce and run into those of the fuzzer that runs a saved trace or schedule.
 
-// serverFlags are those that say how the servers are started.
+// serverFlags are the flags that say how the servers are started.
 var serverFlags = []string{"oracle", "target", "new", "upgrade-from", "without", "topology-hook", "tls", "fault"}
 
 // findSaved returns the trace or the schedule that the arguments of a command name, or nil.
@@ -27,8 +27,8 @@ func findSaved(from *cobra.Command, args ...string) (*replay.Saved, error) {
 	return replay.FindSaved(args, from.Flags().Changed("target"), replayFlags)
 }
 
-// fuzzerFlags returns the flags for the fuzzer: the recorded ones, and those of the user's that it is to get. With alone, a file that needs no
-// reference gets none.
+// fuzzerFlags returns the flags for the fuzzer that replays s: the server flags that were recorded with s, and those of the user's flags that passes
+// accepts. If alone is set and s needs only the target, the fuzzer gets --oracle none.
 func fuzzerFlags(from *cobra.Command, s *replay.Saved, alone bool, passes func(*pflag.Flag) bool) []string {
 	given, words := from.Flags(), []string{"--replay", s.File}
 	alone = alone && s.NeedsOnlyTarget()
@@ -61,7 +61,7 @@ func fuzzerFlags(from *cobra.Command, s *replay.Saved, alone bool, passes func(*
 	return words
 }
 
-// fuzzerOf returns the fuzzer of a file, with its flags parsed.
+// fuzzerOf returns the fuzzer that replays the saved file s, with the given flags parsed.
 func fuzzerOf(from *cobra.Command, s *replay.Saved, flags []string) (*fuzzer, error) {
 	f := newFuzzer(s.Fuzzer, from)
 	f.opt.Saved = s
@@ -71,8 +71,8 @@ func fuzzerOf(from *cobra.Command, s *replay.Saved, flags []string) (*fuzzer, er
 	return f, nil
 }
 
-// runSavedQuietly runs a file on the user's servers, with some more flags, and leaves no output. collect, if not nil, gets the summary
-// of a campaign that has a result, while its files still exist.
+// runSavedQuietly runs a saved trace or schedule on the user's servers, with the further flags in more. It prints nothing and keeps no files. If the
+// campaign has a result, collect, which may be nil, gets its summary while the files still exist.
 func runSavedQuietly(from *cobra.Command, s *replay.Saved, alone bool, collect func(*campaign.Summary) error, more ...string) error {
 	dir, err := os.MkdirTemp("", "slotdiff-saved-")
 	if err != nil {

@@ -38,7 +38,8 @@ func (v *seedValue) Set(text string) (err error) {
 	return nil
 }
 
-// announceSeed prints a seed that was drawn. It also puts it into the command line, which reports quote and [servers.Isolate] runs again.
+// announceSeed prints the seed that --seed random has drawn. It also replaces "random" by that number in os.Args, because reports quote the command
+// line, and [servers.Isolate] runs it again.
 func announceSeed(cmd *cobra.Command, _ []string) error {
 	flag := cmd.Flag("seed")
 	if flag == nil {
