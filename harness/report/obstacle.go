@@ -20,8 +20,8 @@ var (
 	bothFailed = lazyre.New(`^set-up failed on both sides at line \d+: (.*)`)
 )
 
-// obstacle says what to work on if two builds could be compared in too few steps: what has stopped the most cases of clients,
-// or else the most of all. It is empty if most were compared, unless the run is inconclusive for it.
+// obstacle says what to work on if too few steps of two builds could be compared. It names the thing that has stopped the most cases about clients, or
+// else the most cases of all. It is empty if most steps were compared, unless the run is inconclusive for that reason.
 func obstacle(s *evidence.Summary) string {
 	lostIn := func(c outcome.Counts) int { return c.Steps[outcome.ReferenceLacks] + c.Steps[outcome.ReferenceStops] }
 	stops := s.Outcomes.Steps[outcome.ReferenceStops] > 0 && doubt(s) != ""

@@ -146,7 +146,7 @@ func areas(s *evidence.Summary, cases []*caseView, ids anchors) []areaView {
 	return out
 }
 
-// rank puts what needs attention first.
+// rank orders the verdicts, beginning with those that need attention.
 func rank(v verdict.Verdict) int {
 	order := []verdict.Verdict{verdict.Fail, verdict.OracleFault, verdict.Unknown, verdict.Known, verdict.Skip, verdict.Pass}
 	if i := slices.Index(order, v); i >= 0 {
