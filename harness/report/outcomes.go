@@ -169,6 +169,9 @@ func scriptLines(s *evidence.Summary, opts Options) []string {
 		format = outcome.Tally.String
 	}
 	lines := []string{faint.Render(scriptsHeading)}
+	if printsScore(s, opts) {
+		lines = append(lines, scoreForScripts(s)...)
+	}
 	for _, f := range counted(s, factsForScripts, format) {
 		lines = append(lines, faint.Render(f.Name+": "+f.Value))
 	}

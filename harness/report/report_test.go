@@ -386,7 +386,7 @@ func TestATerminalCountsInOneVocabulary(t *testing.T) {
 	s.Outcomes.Steps, s.Profiles = outcome.Tally{outcome.Equal: 1}, []evidence.Score{{Profile: "routing", Passed: 1}}
 	for _, opts := range []Options{{Live: true}, {Live: true, Verbose: true}, {}} {
 		got := printed(t, Text, opts, s)
-		for _, line := range []string{"steps: 1", "1 pass, 2 fail", scriptsHeading} {
+		for _, line := range []string{"steps: 1", "1 pass, 2 fail", "passed  failed", scriptsHeading} {
 			if strings.Contains(got, line) != (opts.Verbose || !opts.Live) {
 				t.Errorf("%q with %+v:\n%s", line, opts, got)
 			}

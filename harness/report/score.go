@@ -57,10 +57,44 @@ func toImplement(sum *evidence.Summary, cause string) string {
 	return key.Name()
 }
 
-// scoreText is the table of profiles for a terminal or a log. It counts in the words of the result, and adds up to the line "tested:".
-// The table says little about two builds, so with --new it takes -v.
+// printsScore reports whether the text of a result has a table of profiles. The table says little about two builds, so with --new it takes -v.
+func printsScore(s *evidence.Summary, opts Options) bool {
+	return scored(s) && (refkind.OfStored(s.Oracle, s.Policy) != refkind.OtherBuild || opts.Verbose)
+}
+
+// scoreForScripts returns the table of profiles among the lines for scripts, whose columns must not change. "not run" includes the skipped
+// cases, so that every case is in one cell.
+func scoreForScripts(s *evidence.Summary) []string {
+	line := func(cells ...any) string { return strings.TrimSpace(fmt.Sprintf("%-9s  %6v  %6v  %5v  %7v  %s", cells...)) }
+	lines := []string{faint.Render(line("profile", "passed", "failed", "known", "not run", nextHeading(s)))}
+	for _, p := range s.Profiles {
+		lines = append(lines, line(p.Profile, p.Passed, p.Failed, p.Known, p.NotRun+p.Skipped, next(s, p)))
+	}
+	if other := withoutProfile(s); len(other)+len(s.NotRun) > 0 {
+		verdicts := map[verdict.Verdict]int{}
+		for _, c := range other {
+			verdicts[c.Verdict]++
+		}
+		passed, known, skipped := verdicts[verdict.Pass], verdicts[verdict.Known], verdicts[verdict.Skip]
+		lines = append(lines, line(otherRow, passed, len(other)-passed-known-skipped, known, skipped+len(s.NotRun), ""))
+	}
+	return lines
+}
+
+// withoutProfile returns the cases that count for no profile, such as the entries for a gate's episodes.
+func withoutProfile(s *evidence.Summary) (cases []*evidence.CaseEntry) {
+	for i := range s.Cases {
+		if c := &s.Cases[i]; !slices.ContainsFunc(s.Profiles, func(p evidence.Score) bool { return p.Profile == c.Profile }) {
+			cases = append(cases, c)
+		}
+	}
+	return cases
+}
+
+// scoreText is the table of profiles for a terminal. It counts in the words of the result, and adds up to the line "tested:". A log has
+// [scoreForScripts] instead.
 func scoreText(s *evidence.Summary, opts Options) string {
-	if !scored(s) || refkind.OfStored(s.Oracle, s.Policy) == refkind.OtherBuild && !opts.Verbose {
+	if !printsScore(s, opts) || opts.forScripts() {
 		return ""
 	}
 	const longestProfile = 9
@@ -125,10 +159,8 @@ func scoreRows(s *evidence.Summary) (rows []scoreView) {
 		rows = append(rows, row)
 	}
 	other := scoreView{tally: tally{Name: otherRow}}
-	for i := range s.Cases {
-		if c := &s.Cases[i]; !slices.ContainsFunc(s.Profiles, func(p evidence.Score) bool { return p.Profile == c.Profile }) {
-			other.count(wordOf(c))
-		}
+	for _, c := range withoutProfile(s) {
+		other.count(wordOf(c))
 	}
 	for range s.NotRun {
 		other.count(outcome.WordNotCompared)

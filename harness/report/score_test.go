@@ -17,8 +17,8 @@ func TestTableOfProfilesHasEveryCase(t *testing.T) {
 			{Case: "no/profile", Verdict: verdict.Pass},
 		},
 	}
-	for _, opts := range []Options{{}, {Live: true}, {Verbose: true}} {
-		text := strings.Join(strings.Fields(endOf(t, s, opts)), " ")
-		contains(t, text, "profile same not compared routing 1 1 other 1 1 ", "4 cases: 2 same, 2 not compared")
-	}
+	words := func(opts Options) string { return strings.Join(strings.Fields(endOf(t, s, opts)), " ") }
+	const tested = "4 cases: 2 same, 2 not compared"
+	contains(t, words(Options{Live: true}), "profile same not compared routing 1 1 other 1 1 ", tested)
+	contains(t, words(Options{}), tested, scriptsHeading+" profile passed failed known not run routing 1 0 0 1 other 1 0 0 1 ")
 }

@@ -37,7 +37,7 @@ func outcomes(b *bytes.Buffer) error {
 
 const forScripts = "\n## Counts for scripts\n\n" +
 	"These lines follow the result, under the heading `counts for scripts:`. They are printed into a file or a pipe, and on a terminal only with `-v`. " +
-	"A line such as `9 pass, 1 known in 3s` counts cases by the verdicts of summary.json: `pass`, `fail`, " +
+	"A line such as `9 pass, 1 known in 3s` and the table of profiles count cases by the verdicts of summary.json: `pass`, `fail`, " +
 	"`known` (it differs, but passes), `skip`, `unknown` and `oracle-fault` (the reference has failed). " +
 	"A `flaky` case has passed only when it was retried.\n\n" +
 	"Each step, final state, [fact of a snapshot](../reference/runs.md#snapshots) and input of a fuzzer has one of the outcomes below. " +
