@@ -239,8 +239,9 @@ func TestReplayFailsIfTheReferenceHasTheBugToo(t *testing.T) {
 	setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do GET {b}IMPORTING\n")
 	run("reduce a.trace -o repro.trace --target cmd:./faulty --oracle cmd:./faulty", 0, "pubsub.c")
 	const servers = " --times 1 --target cmd:./faulty --oracle cmd:./faulty"
-	run("replay repro.schedule"+servers, 1, "result: failed (exit code 1)")
-	run("replay repro.trace"+servers, 1, "result: failed: the target has a bug that the reference has too (exit code 1)")
+	const failed = "result: failed: the target has a bug that the reference has too (exit code 1)"
+	run("replay repro.schedule"+servers, 1, failed)
+	run("replay repro.trace"+servers, 1, failed)
 	run("replay repro.trace --new"+servers, 0, "inherited")
 	run("replay repro.trace --bisect"+servers, 1, "the finding reproduces")
 }

@@ -110,21 +110,30 @@ func (r *runner) stillOpen() string {
 }
 
 // reproduced returns the page of the bug that the target has shown just before the campaign replayed its input, unless a finding already fails
-// the campaign. The episodes need not report that bug, because the reference may have it too, or it may be too rare to confirm. Only the user can
-// excuse it, with --new or a baseline.
-func (r *runner) reproduced(findings []*triage.Group) *bugpage.Page {
+// the campaign. The episodes need not report that bug, because the reference may have it too, which inherited reports, or it may be too rare to
+// confirm. Only the user can excuse it, with --new or a baseline.
+func (r *runner) reproduced(findings []*triage.Group) (p *bugpage.Page, inherited bool) {
 	b, policy := r.opts.Triage.Bugs.Reproduced(), r.policy()
+	showsBug := func(g *triage.Group) bool { return g.Signature == b.Signature || g.Signature.Matches(b.Signature) }
 	decides := func(g *triage.Group) bool {
 		o := g.Outcome()
-		isAccepted := o == outcome.Accepted && (g.Signature == b.Signature || g.Signature.Matches(b.Signature))
+		isAccepted := o == outcome.Accepted && showsBug(g)
 		return policy.Exit(o) == outcome.ExitDifferent || isAccepted || r.referenceKind() == refkind.OtherBuild && o.IsInherited()
 	}
 	if b == nil || slices.ContainsFunc(findings, decides) {
-		return nil
+		return nil, false
 	}
-	p := b.Described()
+	p = b.Described()
 	p.ID, p.Status = "replayed", string(tracker.New)
-	return p
+	return p, slices.ContainsFunc(findings, func(g *triage.Group) bool { return g.Outcome().IsInherited() && showsBug(g) })
+}
+
+// outcomeOf returns the outcome of one of the [Summary.replayedFailures].
+func (s *Summary) outcomeOf(p *bugpage.Page) outcome.Outcome {
+	if p == s.reproduced && s.reproducedOnBoth {
+		return outcome.InheritedUnsafe
+	}
+	return outcome.Different
 }
 
 // groupOf returns the finding by which a bug fails the campaign, or nil.
@@ -176,6 +185,9 @@ func (s *Summary) addBugs(run *evidence.Summary) {
 		c := evidence.CaseEntry{
 			Case: "bugs/" + p.ID, Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed, Verdict: verdict.Fail, Cause: p.Title, Bug: p,
 			ReplayCmd: p.Replay, Artifacts: []string{}, Phases: []evidence.Phase{},
+		}
+		if o := s.outcomeOf(p); o.IsInherited() {
+			c.Ruling = o
 		}
 		if !s.showsBugs() {
 			c.Private = []int{0}

@@ -25,7 +25,9 @@ func (s *Summary) count() outcome.Counts {
 		steps.Add(g.Outcome(), max(1, g.Count))
 	}
 	steps.Merge(s.Withheld)
-	steps.Add(outcome.Different, len(s.replayedFailures()))
+	for _, p := range s.replayedFailures() {
+		steps.Add(s.outcomeOf(p), 1)
+	}
 	if rare := steps[outcome.Rare]; rare-s.rareDuplicates() > maxRare*max(1, s.Merged) {
 		steps.Add(outcome.Rare, -rare)
 		steps.Add(outcome.Unconfirmed, rare)

@@ -73,7 +73,9 @@ func (s *Summary) public() *Summary {
 		}
 	}
 	out.Bugs = s.Bugs.Public(func(id string) bool { return out.groupOf(id) != nil })
-	out.Withheld.Add(outcome.Different, len(s.replayedFailures()))
+	for _, p := range s.replayedFailures() {
+		out.Withheld.Add(s.outcomeOf(p), 1)
+	}
 	if len(out.Findings) == len(s.Findings) && s.showsBugs() && s.showsRemarks() {
 		return s
 	}

@@ -20,6 +20,8 @@ var aggregateHead = lazyre.New(`^[*%~>]\d+$`)
 // inWords spells out a line that only says what follows it. A value stays as it is.
 func inWords(line string) string {
 	switch {
+	case line == "the end":
+		return "the end of the answer"
 	case line == "$text":
 		return "a text"
 	case line == "$crlf":
