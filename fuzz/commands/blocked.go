@@ -70,7 +70,7 @@ func (p *session) settle() (blocked [2]bool, errs [2]error) {
 func (s *side) settle() (blocked bool, err error) {
 	c := s.conns[cmdgen.ConnBlock]
 	for deadline := time.Now().Add(replyTimeout); !c.Waiting() && !c.Closed(); {
-		v, err := s.probe.Do("INFO", "clients")
+		v, err := s.admin.Do("INFO", "clients")
 		if err != nil {
 			return false, err
 		}

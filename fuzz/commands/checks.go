@@ -47,7 +47,7 @@ func (p *session) snapshot(ctx context.Context) (*difference, error) {
 	var errs [2]error
 	state.Settle(ctx, p.bed.settleTime, func() bool {
 		for i, s := range p.bed.sides {
-			n := state.Lone{Node: state.Node{Name: cmdgen.NodeName, Conn: s.probe}, ID: s.fold.word("$a.id"), Fold: s.fold.replace}
+			n := state.Lone{Node: state.Node{Name: cmdgen.NodeName, Conn: s.admin}, ID: s.fold.word("$a.id"), Fold: s.fold.replace}
 			if p.bed.can(oracle.CapFiles) {
 				n.NodesConf = func() ([]byte, error) { return s.node.ReadFile("nodes.conf") }
 			}
@@ -143,14 +143,14 @@ func (p *session) ask(ctx context.Context, queries [][]string) (*difference, []r
 		b = resp.AppendCommandStrings(b, q...)
 	}
 	for _, s := range p.bed.sides {
-		s.probe.Begin()
-		_ = s.probe.Write(b) // the read fails too
+		s.admin.Begin()
+		_ = s.admin.Write(b) // the read fails too
 	}
 	var raw [2][]byte
 	var errs [2]error
 	var reading sync.WaitGroup // in parallel, so that waiting for one side does not use up the other's timeout
 	for i, s := range p.bed.sides {
-		reading.Go(func() { raw[i], p.ends[i], errs[i] = s.probe.Frames(len(queries), nil, p.ends[i][:0]) })
+		reading.Go(func() { raw[i], p.ends[i], errs[i] = s.admin.Frames(len(queries), nil, p.ends[i][:0]) })
 	}
 	reading.Wait()
 	if errs != [2]error{} {
@@ -236,7 +236,7 @@ func (p *session) withTarget(d *difference) *difference {
 
 // invariants checks that the node is consistent, and that it serves a new client.
 func (s *side) invariants() error {
-	if _, _, err := s.probe.Check(s.missing); err != nil {
+	if _, _, err := s.admin.Check(s.missing); err != nil {
 		return err
 	}
 	c, err := s.dial()

@@ -79,7 +79,7 @@ func (e *Engine) queueSetting(t *cmdgen.Topology, name, value string) {
 
 // acceptedValues tries values for a directive and restores the present one, which it returns too.
 func (s *side) acceptedValues(name string, values []string) (present string, accepted []string, err error) {
-	reply, err := s.probe.Do("CONFIG", "GET", name)
+	reply, err := s.admin.Do("CONFIG", "GET", name)
 	if err != nil || len(reply.Elems) != 2 {
 		return "", nil, err
 	}
@@ -88,7 +88,7 @@ func (s *side) acceptedValues(name string, values []string) (present string, acc
 	for _, v := range append(slices.Clip(values), present) {
 		commands = append(commands, []string{"CONFIG", "SET", name, v})
 	}
-	replies, err := s.probe.Pipeline(commands...)
+	replies, err := s.admin.Pipeline(commands...)
 	if err != nil || replies[len(values)].IsError() {
 		return "", nil, err
 	}

@@ -34,7 +34,7 @@ func TestDeathAfterStream(t *testing.T) {
 		t.Fatalf("before the crash: %s", found[0].Note)
 	}
 	s := e.bed.sides[oracleSide]
-	if _, err := s.probe.Do("DEBUG", "SEGFAULT"); err == nil {
+	if _, err := s.admin.Do("DEBUG", "SEGFAULT"); err == nil {
 		t.Fatal("the server survived")
 	}
 	<-s.node.Done()

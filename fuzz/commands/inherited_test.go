@@ -229,7 +229,7 @@ func TestCrashOfBothSides(t *testing.T) {
 	e := unprobedEngine(t, Options{Oracle: d, Target: fuzztest.Configured(d), Commands: 500})
 	episodes(t, e, 1)
 	for _, s := range e.bed.sides {
-		_, _ = s.probe.Do("DEBUG", "ASSERT")
+		_, _ = s.admin.Do("DEBUG", "ASSERT")
 		<-s.node.Done()
 	}
 	if found := episodes(t, e, 2); len(found) != 1 || found[0].Kind != triage.TargetCrash || found[0].Asked == nil || !found[0].Asked.OnBoth {

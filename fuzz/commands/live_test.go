@@ -69,7 +69,7 @@ func TestOracleAgreesWithItself(t *testing.T) {
 		}
 		for _, d := range cmdgen.Directives {
 			want, changed := e.bed.topo.Setting(d.Name)
-			got, err := e.bed.sides[targetSide].probe.Do("CONFIG", "GET", d.Name)
+			got, err := e.bed.sides[targetSide].admin.Do("CONFIG", "GET", d.Name)
 			if changed {
 				drawn[d.Name] = true
 			} else {

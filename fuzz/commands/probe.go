@@ -161,7 +161,7 @@ func (e *Engine) commandTables(ctx context.Context, t *cmdgen.Topology) (tables 
 		query = append(query, cat.All[i].LowerName())
 	}
 	var replies [2]resp.Value
-	if replies[oracleSide], err = e.bed.sides[oracleSide].probe.Do(query...); err != nil {
+	if replies[oracleSide], err = e.bed.sides[oracleSide].admin.Do(query...); err != nil {
 		return tables, e.unanswered("COMMAND INFO", err)
 	}
 	replies[targetSide], _, err = e.tryOnTarget(ctx, t, query)
@@ -183,7 +183,7 @@ func (e *Engine) probeCommand(ctx context.Context, t *cmdgen.Topology, c *cmdgen
 		return nil
 	}
 	s := e.bed.sides[oracleSide]
-	want, err := s.probe.Do(args...)
+	want, err := s.admin.Do(args...)
 	if err == nil && !want.IsError() {
 		err = s.reconnect() // the command may have changed the state of the connection
 	}
@@ -220,7 +220,7 @@ func (e *Engine) probeExecution(ctx context.Context, t *cmdgen.Topology) error {
 		if !isUnknown(got) {
 			continue
 		}
-		want, err := e.bed.sides[oracleSide].probe.Do(args...)
+		want, err := e.bed.sides[oracleSide].admin.Do(args...)
 		if err != nil {
 			return e.unanswered(c.MaskName(), err)
 		}

@@ -29,7 +29,7 @@ func (bed *testbed) buildWithPuppets(ctx context.Context, t *cmdgen.Topology) er
 func (bed *testbed) sameEpochs() bool {
 	var epochs [2]string
 	for i, s := range bed.sides {
-		v, err := s.probe.Do("CLUSTER", "INFO")
+		v, err := s.admin.Do("CLUSTER", "INFO")
 		if err != nil {
 			return true // the stream will find out why
 		}
@@ -153,7 +153,7 @@ func (s *side) reset(t *cmdgen.Topology, stopActiveExpiry bool) error {
 	if stopActiveExpiry {
 		commands = append(commands, cmdgen.NoActiveExpiry)
 	}
-	replies, err := s.probe.Pipeline(append(commands, required...)...)
+	replies, err := s.admin.Pipeline(append(commands, required...)...)
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.name, err)
 	}

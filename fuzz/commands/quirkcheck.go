@@ -53,7 +53,7 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 	for _, s := range e.bed.sides {
 		for _, g := range owned[:2] { // the stream may have taken slots away
 			k := "{" + g.Tag + "}quirk"
-			if v, err := s.probe.Pipeline([]string{"FLUSHALL"}, []string{"SET", k, "v"}, []string{"DEL", k}); err != nil || v[1].IsError() {
+			if v, err := s.admin.Pipeline([]string{"FLUSHALL"}, []string{"SET", k, "v"}, []string{"DEL", k}); err != nil || v[1].IsError() {
 				return nil, ctx.Err() // the next set-up finds a server that has failed
 			}
 		}

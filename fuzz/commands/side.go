@@ -48,7 +48,7 @@ type side struct {
 	fold     folder
 
 	conns [cmdgen.Conns]*client.Conn
-	probe *client.Conn // for set-up and state queries
+	admin *client.Conn // for set-up and state queries
 	waker *client.Conn // see [testbed.keepAwake]
 }
 
@@ -139,15 +139,15 @@ func (s *side) closeStreams() {
 // disconnect closes every connection.
 func (s *side) disconnect() {
 	s.closeStreams()
-	s.probe.Close()
+	s.admin.Close()
 	s.waker.Close()
-	s.probe, s.waker = nil, nil
+	s.admin, s.waker = nil, nil
 }
 
 // reconnect closes every connection and opens the one for set-up.
 func (s *side) reconnect() (err error) {
 	s.disconnect()
-	s.probe, err = s.dial()
+	s.admin, err = s.dial()
 	return err
 }
 
@@ -176,10 +176,10 @@ var flushCommands = [][]string{{"FLUSHALL"}, {"SCRIPT", "FLUSH"}, {"FUNCTION", "
 // flush drops data, scripts and connections, and reports whether the node is empty now. A replica refuses FLUSHALL, but has no data.
 func (s *side) flush() bool {
 	s.closeStreams()
-	if s.probe == nil {
+	if s.admin == nil {
 		return false
 	}
-	r, err := s.probe.Pipeline(flushCommands...)
+	r, err := s.admin.Pipeline(flushCommands...)
 	return err == nil && (!r[0].IsError() || strings.HasPrefix(string(r[0].Str), "READONLY"))
 }
 
@@ -196,7 +196,7 @@ func (s *side) refusal(args []string, reply resp.Value) error {
 
 // do sends a set-up command that must succeed.
 func (s *side) do(args ...string) error {
-	reply, err := s.probe.Do(args...)
+	reply, err := s.admin.Do(args...)
 	if err != nil {
 		return fmt.Errorf("%s: %s: %w", s.name, args[0], err)
 	}
@@ -213,7 +213,7 @@ func isUnknown(v resp.Value) bool {
 // await repeats a query until ok accepts the reply. what names the expected state.
 func (s *side) await(ctx context.Context, what string, ok func(resp.Value) bool, args ...string) error {
 	for deadline := time.Now().Add(setUpTimeout); ; {
-		v, err := s.probe.Do(args...)
+		v, err := s.admin.Do(args...)
 		switch {
 		case err != nil:
 			return fmt.Errorf("%s: waiting for %s: %w", s.name, what, err)

@@ -30,14 +30,14 @@ type Mutant struct {
 	// Nth distinguishes equal changes in one function. It starts at 1.
 	Nth int `json:"nth"`
 
-	// Site is the number that a process marks when the change would have made a difference or, without a probe, when its statement is
+	// Site is the number that a process marks when the change would have made a difference or, without a tracepoint, when its statement is
 	// reached.
 	Site int `json:"-"`
 
-	change change
-	site   int // the offset of the changed statement, or -1 for a constant
-	body   string
-	probe  *probe // nil if only the statement can be traced
+	change     change
+	site       int // the offset of the changed statement, or -1 for a constant
+	body       string
+	tracepoint *tracepoint // nil if only the statement can be traced
 }
 
 // Key identifies the mutant as long as its function is unchanged.
@@ -56,17 +56,17 @@ func (m *Mutant) String() string {
 
 // mutator walks functions and notes what can be changed.
 type mutator struct {
-	c     *combiner
-	file  string
-	text  string
-	fn    string
-	body  string // digest of the function
-	site  int
-	pure  purity
-	probe *probe
-	quiet map[string]bool // local functions that only log
-	seen  map[string]int
-	out   []Mutant
+	c          *combiner
+	file       string
+	text       string
+	fn         string
+	body       string // digest of the function
+	site       int
+	pure       purity
+	tracepoint *tracepoint
+	quiet      map[string]bool // local functions that only log
+	seen       map[string]int
+	out        []Mutant
 }
 
 // mutants lists all changes of the given files and directories, in source order.
@@ -156,8 +156,8 @@ func (m *mutator) add(kind string, from, to token.Pos, text string) {
 		Old: old, New: strings.Join(strings.Fields(text), " "),
 		change: change{m.file, start, end, text}, site: m.site, body: m.body,
 	}
-	if s := m.probe; s != nil && s.start <= start && end <= s.end {
-		mut.probe = s
+	if s := m.tracepoint; s != nil && s.start <= start && end <= s.end {
+		mut.tracepoint = s
 	}
 	m.seen[mut.Key()]++
 	mut.Nth = m.seen[mut.Key()]
@@ -210,13 +210,13 @@ func (m *mutator) drop(s ast.Stmt) {
 	m.add("statement", s.Pos(), s.End(), text.String())
 	last := &m.out[len(m.out)-1]
 	last.New = "" // the user sees a plain deletion
-	last.probe = nil
+	last.tracepoint = nil
 	if a, ok := s.(*ast.AssignStmt); ok && len(a.Lhs) == 1 && len(a.Rhs) == 1 && m.pure.expr(a.Lhs[0]) && m.pure.expr(a.Rhs[0]) {
 		was, is := m.source(a.Lhs[0]), m.source(a.Rhs[0])
 		if op := strings.TrimSuffix(a.Tok.String(), "="); op != "" {
 			is = was + op + "(" + is + ")"
 		}
-		last.probe = &probe{start: m.c.offset(s.Pos()), assign: was + " != " + is}
+		last.tracepoint = &tracepoint{start: m.c.offset(s.Pos()), assign: was + " != " + is}
 	}
 }
 
@@ -262,7 +262,7 @@ func (m *mutator) inside(s ast.Stmt) {
 				return false
 			}
 		case *ast.IfStmt:
-			m.probe = nil
+			m.tracepoint = nil
 			m.condition(n.Cond)
 		case *ast.BinaryExpr:
 			m.binary(n)
@@ -362,8 +362,8 @@ func Mutate(root string, where []string) (*Overlay, []Mutant, error) {
 		}
 		kept := list[:0:0]
 		for i, m := range list {
-			if m.probe != nil && wrong[-m.probe.number] != nil {
-				m.probe = nil // it cannot be compared
+			if m.tracepoint != nil && wrong[-m.tracepoint.number] != nil {
+				m.tracepoint = nil // it cannot be compared
 			}
 			if wrong[i+1] == nil {
 				kept = append(kept, m)
@@ -373,18 +373,18 @@ func Mutate(root string, where []string) (*Overlay, []Mutant, error) {
 	}
 }
 
-// mark makes each unit record which changes would have made a difference or, without a probe, which statements are reached. A statement
+// mark makes each unit record which changes would have made a difference or, without a tracepoint, which statements are reached. A statement
 // has the number of its first such mutant. A constant is reached at the start of any function that uses it.
 func (c *combiner) mark(list []Mutant) {
 	first := map[unitKey]int{} // by file and place of the statement
-	probed := map[*probe][]int{}
+	traced := map[*tracepoint][]int{}
 	for i := range list {
 		m := &list[i]
 		m.Site = i + 1
 		switch {
 		case m.site < 0:
-		case m.probe != nil:
-			probed[m.probe] = append(probed[m.probe], i+1)
+		case m.tracepoint != nil:
+			traced[m.tracepoint] = append(traced[m.tracepoint], i+1)
 		default:
 			at := unitKey{m.File, m.site}
 			if first[at] == 0 {
@@ -395,12 +395,12 @@ func (c *combiner) mark(list []Mutant) {
 			m.Site = first[at]
 		}
 	}
-	for probe, numbers := range probed {
+	for point, numbers := range traced {
 		file := list[numbers[0]-1].File
 		text, _ := c.src.read(file)
-		probe.number = numbers[0]
-		u := c.unitAt(file, probe.start, probe.start)
-		u.marks = append(u.marks, mark{probeText(text, file, probe, numbers, list), numbers[0]})
+		point.number = numbers[0]
+		u := c.unitAt(file, point.start, point.start)
+		u.marks = append(u.marks, mark{tracepointText(text, file, point, numbers, list), numbers[0]})
 	}
 	for _, u := range c.units {
 		for _, v := range u.variants {

@@ -18,18 +18,18 @@ import (
 // migrator is the atomic slot migration of one process. It drives the state machine of node/asm as the real node does. Its keys are lists
 // of write numbers.
 type migrator struct {
-	h       *host
-	m       *asm.Manager
-	to      [2]*pipe              // to the source, by channel
-	from    map[asm.Client]*pipe  // to the importing nodes; never iterated
-	nodes   map[asm.Client]bus.ID // the ids that they have announced
-	clients uint64                // the number of connections so far
-	taken   int64                 // bytes received
-	paused  bool                  // writes are paused for a handoff
-	kept    slot.Set              // lost slots whose keys the migration will trim
-	waking  bool
-	probed  int64 // the virtual time of the last keepalive probe
-	written int64 // the virtual time of the clients' last write
+	h         *host
+	m         *asm.Manager
+	to        [2]*pipe              // to the source, by channel
+	from      map[asm.Client]*pipe  // to the importing nodes; never iterated
+	nodes     map[asm.Client]bus.ID // the ids that they have announced
+	clients   uint64                // the number of connections so far
+	taken     int64                 // bytes received
+	paused    bool                  // writes are paused for a handoff
+	kept      slot.Set              // lost slots whose keys the migration will trim
+	waking    bool
+	keptAlive int64 // the virtual time of the last TCP keepalive
+	written   int64 // the virtual time of the clients' last write
 }
 
 // migrationTimeout is repl-timeout, in milliseconds.
@@ -325,7 +325,7 @@ func (h *host) tickMigrations() {
 		return
 	}
 	v := h.migrations()
-	v.probe()
+	v.sendKeepAlives()
 	v.m.Tick(v.now())
 	v.run()
 }

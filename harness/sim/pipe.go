@@ -138,13 +138,13 @@ func (p *pipe) ended(at *pipeEnd) {
 // keepAlive is tcp-keepalive, in milliseconds.
 const keepAlive = 10_000
 
-// probe detects idle connections whose other end is gone.
-func (v *migrator) probe() {
+// sendKeepAlives detects idle connections whose other end is gone.
+func (v *migrator) sendKeepAlives() {
 	s := v.h.sim
-	if s.now-v.probed < keepAlive {
+	if s.now-v.keptAlive < keepAlive {
 		return
 	}
-	v.probed = s.now
+	v.keptAlive = s.now
 	for _, p := range v.pipes() {
 		here, there := &p.dest, &p.source
 		if p.dest.host != v.h {

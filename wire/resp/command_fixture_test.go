@@ -9,10 +9,10 @@ import (
 	"testing/iotest"
 )
 
-// commandProbes are what clients may send, one connection each. The commands that can be
+// commandInputs are what clients may send, one connection each. The commands that can be
 // read are only PING and ECHO, which a test can answer as the server does.
-func commandProbes() (probes []string) {
-	add := func(inputs ...string) { probes = append(probes, inputs...) }
+func commandInputs() (samples []string) {
+	add := func(inputs ...string) { samples = append(samples, inputs...) }
 	// Arrays.
 	add("*1\r\n$4\r\nPING\r\n", "*2\r\n$4\r\nECHO\r\n$3\r\na\x00b\r\n", "*2\r\n$4\r\nECHO\r\n$0\r\n\r\n",
 		"*0\r\n*1\r\n$4\r\nPING\r\n", "*-1\r\n*1\r\n$4\r\nPING\r\n", "*-2147483649\r\n*1\r\n$4\r\nPING\r\n",
@@ -45,11 +45,11 @@ func commandProbes() (probes []string) {
 		"*2\r\n$4\r\nECHO\r\n$70000\r\n"+x(70000)+"\r\n", x(65537)+"\x00\r\n", "*2\r\n$4\r\nECHO\r\n$16384\r\n"+x(16384)+"\r\n",
 		"*2\r\n$4\r\nECHO\r\n$16385\r\n"+x(16385)+"\r\n", "*10\r\n"+strings.Repeat("$1\r\na\r\n", 9), "*11\r\n"+strings.Repeat("$1\r\na\r\n", 10), "*11\r\n",
 		"PING\r\n*11\r\n", "ECHO a b c d e f g h i j k\r\n", "ECHO "+x(20000)+"\r\n")
-	return probes
+	return samples
 }
 
-// splitProbes are inputs whose first bytes travel alone; the key is the mode.
-var splitProbes = []struct{ mode, input string }{
+// splitInputs are inputs whose first bytes travel alone; the key is the mode.
+var splitInputs = []struct{ mode, input string }{
 	{"open@4", "*1\r\nX4\r\nPING\r\nPING\r\n"},
 	{"open@5", "*1\r\n$-1\r\nPING\r\n*1\r\n$4\r\nPING\r\n"},
 	{"open@14", "*2\r\n$4\r\nECHO\r\n$a\r\nPING\r\n"},
@@ -59,7 +59,7 @@ var splitProbes = []struct{ mode, input string }{
 	{"open@6", "ECHO \"a\r\n"},
 }
 
-// answerer is what a server does with the commands of commandProbes.
+// answerer is what a server does with the commands of commandInputs.
 func answerer(src io.Reader, unauthenticated, stall bool) (answer []byte, fate string) {
 	r := NewCommandReader(src, CommandLimits{})
 	r.Unauthenticated, r.StallOnSplitError = unauthenticated, stall
@@ -106,10 +106,10 @@ func canonical(answer string) string {
 
 func TestCommandsAsRedisReadsThem(t *testing.T) {
 	all := readFixture(t, "commands.txt")
-	if want := 2*len(commandProbes()) + len(splitProbes); len(all) != want {
+	if want := 2*len(commandInputs()) + len(splitInputs); len(all) != want {
 		t.Fatalf("the fixture has %d records, the probes are %d: record it again", len(all), want)
 	}
-	for _, x := range all[2*len(commandProbes()):] {
+	for _, x := range all[2*len(commandInputs()):] {
 		mode, recipe, _ := strings.Cut(x.ask, " ")
 		var src []io.Reader
 		for _, piece := range pieces(t, mode, unrecipe(t, recipe)) {
@@ -120,7 +120,7 @@ func TestCommandsAsRedisReadsThem(t *testing.T) {
 			t.Errorf("%s %s:\nredis %s, %.200q\nwe    %s, %.200q", mode, recipe, x.fate, x.answer, fate, answer)
 		}
 	}
-	for _, x := range all[:2*len(commandProbes())] {
+	for _, x := range all[:2*len(commandInputs())] {
 		mode, recipe, _ := strings.Cut(x.ask, " ")
 		input := unrecipe(t, recipe)
 		answer, fate := answerer(bytes.NewReader(input), mode == "unauth", true)
@@ -144,8 +144,8 @@ func TestFixturesCommands(t *testing.T) {
 	}
 	admin := dial(t)
 	var all, split []exchange
-	for _, p := range splitProbes {
-		split = append(split, probe(t, p.mode, []byte(p.input)))
+	for _, p := range splitInputs {
+		split = append(split, exchangeWith(t, p.mode, []byte(p.input)))
 	}
 	for _, mode := range []string{"open", "unauth"} {
 		if mode == "unauth" {
@@ -153,8 +153,8 @@ func TestFixturesCommands(t *testing.T) {
 			ask(t, admin, "AUTH", "secret")
 			defer ask(t, admin, "CONFIG", "SET", "requirepass", "")
 		}
-		for _, input := range commandProbes() {
-			all = append(all, probe(t, mode, []byte(input)))
+		for _, input := range commandInputs() {
+			all = append(all, exchangeWith(t, mode, []byte(input)))
 		}
 	}
 	all = append(all, split...)

@@ -90,10 +90,10 @@ func ask(t testing.TB, c net.Conn, args ...string) []byte {
 	return raw
 }
 
-// probe sends input on a new connection. A server that has nothing more to say stays
+// exchangeWith sends input on a new connection. A server that has nothing more to say stays
 // silent, which no fence can tell from being slow: silence of 200 ms counts. In a mode
 // like "open@5" the first 5 bytes travel alone.
-func probe(t *testing.T, mode string, input []byte) exchange {
+func exchangeWith(t *testing.T, mode string, input []byte) exchange {
 	t.Helper()
 	c := dial(t)
 	defer c.Close()

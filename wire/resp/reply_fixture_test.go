@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// replyProbes are commands whose replies show every type that 8.6.3 can write. Each is
+// replyInputs are commands whose replies show every type that 8.6.3 can write. Each is
 // asked on one connection per protocol version, in this order.
-var replyProbes = [][]string{
+var replyInputs = [][]string{
 	{"PING"},
 	{"ECHO", "a\x00b\r\n\xff"},
 	{"SET", "foo", "bar"},
@@ -74,8 +74,8 @@ var replyProbes = [][]string{
 	{"SUBSCRIBE", "ch"},
 }
 
-// doubleProbes are numbers whose printed form is decided by more than their digits.
-var doubleProbes = []string{
+// doubleInputs are numbers whose printed form is decided by more than their digits.
+var doubleInputs = []string{
 	"0", "-0", "1", "-1", "1.5", "0.1", "0.2", "0.3", "1e5", "1e15", "1e16", "1e17", "1e18", "4611686018427387904", "4611686018427387905",
 	"9223372036854775807", "1e19", "1e20", "1e21", "1e22", "1e23", "1.5e19", "1.5e20", "1.2345678901234567e19", "1.2345678901234567e25", "123456789012345680000000",
 	"1e-1", "1e-2", "1e-3", "1e-4", "1e-5", "1e-6", "1e-7", "1e-8", "1e-9", "1.5e-3", "1.5e-4", "1.5e-5", "1.5e-6", "1.5e-7", "1.23456e-5", "1.2345678e-2", "0.000123456789",
@@ -168,7 +168,7 @@ func TestFixturesReplies(t *testing.T) {
 		ask(t, c, "FLUSHALL")
 		hello := []string{"HELLO", version}
 		replies = append(replies, exchange{ask: "2 " + quoteAll(hello), answer: string(ask(t, c, hello...))})
-		for _, words := range replyProbes {
+		for _, words := range replyInputs {
 			raw := ask(t, c, words...)
 			if _, _, err := Parse(raw); err != nil {
 				t.Errorf("%q: %v", words, err)
@@ -176,15 +176,15 @@ func TestFixturesReplies(t *testing.T) {
 			replies = append(replies, exchange{ask: version + " " + quoteAll(words), answer: string(raw)})
 		}
 	}
-	probes := slices.Clone(doubleProbes)
+	samples := slices.Clone(doubleInputs)
 	rng := rand.New(rand.NewPCG(8, 63))
 	for range 400 {
-		probes = append(probes, strconv.FormatFloat(math.Float64frombits(rng.Uint64()&^(1<<63)), 'g', -1, 64))
+		samples = append(samples, strconv.FormatFloat(math.Float64frombits(rng.Uint64()&^(1<<63)), 'g', -1, 64))
 	}
 	var doubles []exchange
 	c := dial(t)
 	ask(t, c, "HELLO", "3")
-	for _, number := range probes {
+	for _, number := range samples {
 		raw := ask(t, c, "EVAL", "redis.setresp(3) return {double=tonumber(ARGV[1])}", "0", number)
 		doubles = append(doubles, exchange{ask: number, answer: string(raw)})
 	}

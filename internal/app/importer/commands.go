@@ -250,7 +250,7 @@ func (b *builder) replicate(master *host) {
 // follow applies a command to what the builder knows of its connection, its keys and the cluster.
 func (b *builder) follow(a *session.Action, c *connection) {
 	if a.Is("CLIENT PAUSE", "CLIENT KILL", "CLIENT LIST", "CONFIG RESETSTAT") || a.Is("INFO") && strings.HasSuffix(a.Arg(1), "STATS") {
-		b.probeAtEnd = true
+		b.checkAtEnd = true
 	}
 	c.inMulti = a.Is("MULTI") || c.inMulti && !a.Is("EXEC", "DISCARD", "RESET")
 	if cmd, _ := a.Command(); a.Failure() != "" || cmd == nil && !a.Is("CLUSTER MIGRATESLOTS") {

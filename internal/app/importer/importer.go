@@ -110,7 +110,7 @@ func (b *builder) finish() (*Result, error) {
 		c.Comments = append(c.Comments, commentText("Note: "+note))
 	}
 	c.Keep(func(int, *scenario.Step) bool { return true }) // drops empty sections
-	c.Header.ProbeAtEnd = b.probeAtEnd
+	c.Header.ProbeAtEnd = b.checkAtEnd
 	if needsValkey(c) {
 		c.Header.Reference, res.Reference = "valkey", "valkey"
 	}

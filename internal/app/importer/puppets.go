@@ -360,7 +360,7 @@ func (r *replayer) replay(e *traffic.Event) {
 			r.wait(r.node, "snapshot nodes")
 		}
 	case bus.TypeMFStart:
-		r.probeAtEnd = true // the node pauses its clients
+		r.checkAtEnd = true // the node pauses its clients
 	default:
 		r.wait(r.node, "snapshot nodes")
 	}

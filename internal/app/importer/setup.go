@@ -33,7 +33,7 @@ type builder struct {
 	sections          []scenario.Section
 	commands, packets int
 	slowSteps         int // steps that take a second or more
-	probeAtEnd        bool
+	checkAtEnd        bool
 	setsPassword      bool
 	hasWritten        bool // a command may have changed keys
 	expires           bool // a command has set a time to live

@@ -14,8 +14,8 @@ import (
 type subscribers struct {
 	stop context.CancelFunc
 	wg   clock.Group
-	// probes are the messages of TryPublish, and reached the nodes that one of them has arrived at. Workload.mu guards both.
-	probes  []string
+	// tries has the messages that TryPublish has sent. reached says for each node whether one of them has arrived. Workload.mu guards both.
+	tries   []string
 	reached []bool
 }
 
@@ -49,7 +49,7 @@ func (w *Workload) listen(ctx context.Context, node int) {
 			Call: now, Return: now, Outcome: history.OK, Node: node,
 		})
 		w.mu.Lock()
-		w.subs.reached[node] = w.subs.reached[node] || slices.Contains(w.subs.probes, m.Payload)
+		w.subs.reached[node] = w.subs.reached[node] || slices.Contains(w.subs.tries, m.Payload)
 		w.mu.Unlock()
 	}
 }
@@ -62,7 +62,7 @@ func (w *Workload) TryPublish(ctx context.Context) (node int) {
 	op := w.newOp(history.Publish, channel)
 	w.mu.Lock()
 	node = slices.Index(w.subs.reached, false)
-	w.subs.probes = append(w.subs.probes, op.Values[0])
+	w.subs.tries = append(w.subs.tries, op.Values[0])
 	w.mu.Unlock()
 	if node >= 0 {
 		c := newClient(w, clients)

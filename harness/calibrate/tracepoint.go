@@ -11,8 +11,9 @@ import (
 //
 //	if planted.Weigh(func() { planted.Differ(17, func() bool { return (a < b) != (a <= b) }) }) && (a < b) {
 
-// probe is the outermost condition around a change, or a deleted assignment.
-type probe struct {
+// tracepoint is the place at which a tracing process checks whether a change would make a difference: the outermost condition around the
+// change, or a deleted assignment.
+type tracepoint struct {
 	start, end int
 	assign     string // "a != b" of an assignment
 	number     int    // the number of its first mutant
@@ -20,12 +21,12 @@ type probe struct {
 
 // measure tracks the condition that the walk is in.
 func (m *mutator) measure(e ast.Expr) {
-	if at := m.c.offset(e.Pos()); m.probe != nil && at >= m.probe.start && at < m.probe.end {
+	if at := m.c.offset(e.Pos()); m.tracepoint != nil && at >= m.tracepoint.start && at < m.tracepoint.end {
 		return
 	}
-	m.probe = nil
+	m.tracepoint = nil
 	if isCondition(e) && m.pure.expr(e) {
-		m.probe = &probe{start: m.c.offset(e.Pos()), end: m.c.offset(e.End())}
+		m.tracepoint = &tracepoint{start: m.c.offset(e.Pos()), end: m.c.offset(e.End())}
 	}
 }
 
@@ -42,8 +43,8 @@ func isCondition(e ast.Expr) bool {
 	return false
 }
 
-// probeText returns the change that compares the mutants of one probe with the original.
-func probeText(text, file string, p *probe, numbers []int, list []Mutant) change {
+// tracepointText returns the change that compares the mutants of one tracepoint with the original.
+func tracepointText(text, file string, p *tracepoint, numbers []int, list []Mutant) change {
 	var b strings.Builder
 	b.WriteString("planted.Weigh(func() { ")
 	was := ""
