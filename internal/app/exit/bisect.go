@@ -10,7 +10,7 @@ const (
 	BisectAbort = 255
 )
 
-// BisectCode returns the exit code for a replay.
+// BisectCode returns the exit code for a replay under git bisect run: bad if the bug shows, good if the bug is gone, and skip if neither is certain.
 func BisectCode(r *bugs.Result) int {
 	switch {
 	case r.Shows():

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// coded is the error of a command that has printed its result.
+// coded is an error that carries an exit code. A command returns one after it has printed its result.
 type coded struct {
 	code  int
 	err   error // may be nil
@@ -24,7 +24,7 @@ func (e *coded) Error() string {
 
 func (e *coded) Unwrap() error { return e.err }
 
-// With returns the error for an ending, or nil if the ending passes. err may be nil; any other err makes the ending incomplete.
+// With returns an error that carries the exit code of e, or nil if that code is 0. err may be nil. A non-nil err marks the ending as incomplete.
 func With(e outcome.Ending, err error) error {
 	e.Incomplete = e.Incomplete || err != nil
 	if code := outcome.ExitCode(e); code != outcome.ExitOK {
@@ -66,7 +66,7 @@ func Code(err error) int {
 	return outcome.ExitCode(outcome.Ending{Incomplete: err != nil})
 }
 
-// WithoutCode returns what is left to tell the user. It is nil if the command has printed everything.
+// WithoutCode strips the exit code from err, and returns the error that is left to print. The result is nil if the command has printed everything.
 func WithoutCode(err error) error {
 	if e, ok := errors.AsType[*coded](err); ok {
 		return e.err
@@ -74,7 +74,7 @@ func WithoutCode(err error) error {
 	return err
 }
 
-// Prefixed puts the name of a command or a flag before its error, which may be nil. An exit code stays with the error.
+// Prefixed puts the name of a command or a flag before err, as in "--shard: ...". It returns nil for nil, and keeps any exit code that err carries.
 func Prefixed(name string, err error) error {
 	if err == nil {
 		return nil

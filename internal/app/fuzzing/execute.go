@@ -21,7 +21,7 @@ import (
 func execute(ctx context.Context, r *opened, f Fuzzer) (_ *campaign.Summary, err error) {
 	s, opts := r.setup, r.campaignOptions()
 	s.Env.Bugs, s.Env.Change = r.bugs.ForCampaign(), r.change
-	s.complete(ctx, &opts) // before the holds are added, so that triage sees only the reference's bugs
+	s.complete(ctx, &opts) // before the baseline's holds are added, so that triage sees only the reference's bugs
 	env := s.Env
 	if env.Target != nil {
 		if opts.Untested, err = env.Without(s.Baseline.Lists(), s.Target); err != nil {
@@ -38,7 +38,7 @@ func execute(ctx context.Context, r *opened, f Fuzzer) (_ *campaign.Summary, err
 	if c, ok := eng.(io.Closer); ok {
 		defer func() { err = errors.Join(err, c.Close()) }()
 	}
-	if ReferenceKind(env) == refkind.OtherBuild { // only the reference may narrow a campaign
+	if ReferenceKind(env) == refkind.OtherBuild { // between two builds, a feature that only the target lacks is a regression
 		f.Features |= env.Server.Lacks &^ env.Reference.Lacks
 	}
 	opts.Lacks = env.Lacking(f.Features)
@@ -79,7 +79,7 @@ func (c selected) scheduleOptions() campaign.Options {
 	}
 }
 
-// newEngine makes a fuzzer's engine, which may probe the servers for as long as its turn lasts.
+// newEngine makes a fuzzer's engine. The engine may probe the servers meanwhile, but no longer than the fuzzer's turn lasts.
 func (r *opened) newEngine(ctx context.Context, f Fuzzer, env campaign.Env) (campaign.Engine, error) {
 	if r.combined != nil && f.Unsuited != nil {
 		if why := f.Unsuited(env); why != nil {
@@ -89,7 +89,7 @@ func (r *opened) newEngine(ctx context.Context, f Fuzzer, env campaign.Env) (cam
 	return campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) { return f.Engine(ctx, env) })
 }
 
-// leftOut returns what an engine does not test. It prints that too if no result will.
+// leftOut returns a line for each thing that the fuzzer does not test. It also prints the lines if no text summary of the campaign will show them.
 func (o Options) leftOut(f Fuzzer) (lines []string) {
 	if f.LeftOut == nil {
 		return nil
@@ -104,14 +104,16 @@ func (o Options) leftOut(f Fuzzer) (lines []string) {
 	return lines
 }
 
-// afterSetUp charges a slow set-up to the campaign's duration, of which it leaves at least a third. It returns the rest of both.
+// afterSetUp subtracts a slow set-up from the campaign's duration, but leaves at least a third of the duration. It returns the remaining duration,
+// and the part of the set-up that was not subtracted. For example, a set-up of 12 s shortens 60 s to 50 s, because the first 2 s are free.
 func afterSetUp(duration, setUp time.Duration) (time.Duration, time.Duration) {
 	const usual = 2 * time.Second
 	charged := min(max(0, setUp-usual), duration*2/3)
 	return duration - charged, setUp - charged
 }
 
-// failedEngine stands for an engine that could not be made. Its campaign only has the failures of the probes judged.
+// failedEngine stands in for an engine that could not be made because a server failed during a probe. Its campaign runs no episode, and exists only
+// so that the failure is judged and reported.
 type failedEngine struct {
 	name string
 	why  error

@@ -19,7 +19,7 @@ const errNoReference = campaign.UnsuitedError("it needs a reference")
 type opened struct {
 	selected
 	openSides
-	// setup is nil for a combined campaign, because each turn has its own.
+	// setup is nil for a combined campaign, in which the turn of each fuzzer has its own setup.
 	setup *setup
 }
 
@@ -30,7 +30,7 @@ type openSides struct {
 	change, commit string
 }
 
-// open is the second phase. It returns the context in which to use the servers. The caller must close the campaign.
+// open is the second phase. It returns the context in which to use the servers. The caller must call close on the result.
 func open(ctx context.Context, c selected, f Fuzzer) (_ context.Context, _ *opened, err error) {
 	hasNone := c.Servers.Oracle == servers.None
 	if hasNone && c.needsReference(f) {
@@ -74,7 +74,7 @@ func (o Options) needsReference(f Fuzzer) bool {
 	return !f.SelfChecking && !f.TargetOnly
 }
 
-// openServers opens the sides, and prints what they are.
+// openServers opens the target and the reference. In text format, it prints a headline that names them.
 func (o Options) openServers(ctx context.Context, needsReference bool) (s openSides, err error) {
 	base, err := o.Servers.BaseCommit(ctx)
 	if err != nil {

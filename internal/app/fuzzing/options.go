@@ -29,7 +29,7 @@ type Options struct {
 	Rules       gate.Options
 	Output      reporting.Options
 
-	// These are as in [campaign.Options].
+	// These fields mean the same as the fields of these names in [campaign.Options].
 	Seed, Execs   uint64
 	Duration      time.Duration
 	UntilFinding  bool
@@ -38,21 +38,22 @@ type Options struct {
 
 	// Corpus is a folder of further seed cases. It may be empty.
 	Corpus string
-	// Parallel is for the engine's Env. Zero leaves the number to the engine.
+	// Parallel becomes [campaign.Env].Parallel. Zero lets the engine choose.
 	Parallel     int
 	ReduceBudget time.Duration
 	// Learn appends new differences to the target's built-in list.
 	Learn        bool
 	FailuresOnly bool
-	// BugsDir holds the collection of bugs, and may be empty. ReplayOfBug returns the command that replays a file of it.
+	// BugsDir holds the collection of bugs, and may be empty. ReplayOfBug returns the command that replays a file of that collection.
 	BugsDir     string
 	ReplayOfBug func(file string) string
 
-	// Saved is the file that replay, reduce or run has handed over, or nil. With Quiet, that command decides what is published.
+	// Saved is the saved input that the command replay, reduce or run has handed over, or nil. If Quiet is set, that command decides what is
+	// published.
 	Saved *replay.Saved
 	Quiet bool
 
-	// combined is nil unless the campaign is a turn of [RunInTurns], whose servers and bugs it then uses.
+	// combined is nil unless the campaign is one fuzzer's turn in [RunInTurns]. A turn uses the servers and the known bugs of the combined campaign.
 	combined *opened
 }
 
@@ -102,14 +103,15 @@ func (o Options) check() (campaign.Shard, error) {
 // Fuzzer describes an engine.
 type Fuzzer struct {
 	Name string
-	// Features are those that the engine tests. It leaves out what the target lacks, which fails the campaign unless it is accepted.
+	// Features are the server features that the engine tests. The engine leaves out a feature that the target lacks, and that gap fails the campaign
+	// unless it is accepted.
 	Features feature.Set
 	// TargetOnly is set for an engine that needs no reference.
 	TargetOnly bool
-	// SelfChecking is set for an engine that runs with --oracle none, and ComparesNothing if it loses no check by that. A recording then
-	// stands for none too.
+	// SelfChecking is set for an engine that can run with --oracle none. ComparesNothing is set if the engine also loses no check without a
+	// reference, so that a recorded reference is treated like none.
 	SelfChecking, ComparesNothing bool
-	// NeedsNoSeeds is set for an engine that neither reads the Corpus of its Env nor saves its digest.
+	// NeedsNoSeeds is set for an engine that neither reads the Corpus of its Env nor saves a digest of that corpus.
 	NeedsNoSeeds bool
 
 	// Engine makes the engine once the sides are open. The functions below may be nil.

@@ -12,14 +12,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/servers"
 )
 
-// Order has the fuzzers that slotdiff fuzz runs in turns. Those that find most in a short time come first, because a short campaign
-// leaves out the last.
+// Order lists the fuzzers that slotdiff fuzz runs in turns. The fuzzers that find the most in a short time come first, because a short campaign
+// leaves out the last ones.
 var Order = []string{"swarm", "commands", "bus", "cases", "sweep", "cluster"}
 
 // CombinedDuration applies to slotdiff fuzz without --max-time or --execs.
 const CombinedDuration = 5 * time.Minute
 
-// shortCampaign is the time from which a campaign runs all fuzzers.
+// shortCampaign is the least duration for which a campaign runs all fuzzers. A shorter campaign leaves out those that seldom find a bug quickly.
 const shortCampaign = 10 * time.Minute
 
 // Turns are the fuzzers of a combined campaign.
@@ -29,7 +29,7 @@ type Turns struct {
 	Named bool
 	// Describe returns the fuzzer of a name.
 	Describe func(name string) Fuzzer
-	// Run gives that fuzzer its own defaults, and calls [Run].
+	// Run applies the defaults of the named fuzzer to o, and calls [Run].
 	Run func(ctx context.Context, name string, o Options) (*campaign.Summary, error)
 }
 
@@ -84,7 +84,8 @@ func executeInTurns(ctx context.Context, r *opened, t Turns, chosen []string, se
 	}, opts)
 }
 
-// paysInAShortCampaign reports whether a fuzzer has found real bugs within minutes. Those of commands and cases were different answers.
+// paysInAShortCampaign reports whether a fuzzer is known to find real bugs within minutes. The fuzzers commands and cases find mostly wrong answers,
+// so they do not pay with --failures-only.
 func (o Options) paysInAShortCampaign(fuzzer string) bool {
 	findsAnswers := fuzzer == "commands" || fuzzer == "cases"
 	return fuzzer == "swarm" || fuzzer == "bus" || findsAnswers && !o.FailuresOnly

@@ -19,9 +19,10 @@ import (
 )
 
 const (
-	// busEpisodes have about 25,000 packets each. Together they take less than a tenth of a gate's processor time.
+	// busEpisodes is the number of bus episodes in a gate. Each has about 25,000 packets, and together they take less than a tenth of the gate's
+	// processor time.
 	busEpisodes = 16
-	// lanesPerCPU run in parallel with the cases. A lane mostly waits for a node's cron.
+	// lanesPerCPU limits the lanes of the bus fuzzer while the cases run too. It can exceed 1 because a lane mostly waits for a node's cron.
 	lanesPerCPU = 2
 )
 
@@ -34,7 +35,8 @@ func openBus(ctx, limited context.Context, p *phase, opts *campaign.Options) (_ 
 			return nil, campaign.UnsuitedError("its inputs may break " + d.Identity().Short() + ", which slotdiff cannot start anew")
 		}
 	}
-	// Unsafe inputs make most builds hang and crash. In the register of the run, that would excuse or withhold a new failure in a case.
+	// The bus fuzzer gets a register of its own, because its unsafe inputs make most builds hang and crash. In the register of the run, those
+	// failures would excuse a new failure in a case, or keep it out of the public output.
 	own, env := register.New(), fuzzing.EnvOf(s)
 	env.Oracle, env.Target, env.Unrecorded = own.Reference.Watch(register.Unwatched(s.Oracle)), own.Target.Watch(register.Unwatched(s.Target)), true
 	if env.Quirks, err = quirks.Load(); err != nil {
@@ -69,7 +71,7 @@ type busSeries struct {
 	// gate ends when the gate is stopped.
 	gate        context.Context
 	seed, first uint64
-	// reference is the driver of the cases.
+	// reference is the driver on which the cases run the reference. The run's register watches it, and so knows the reference's failures in cases.
 	reference oracle.Driver
 
 	mu sync.Mutex
@@ -83,7 +85,7 @@ func (s *busSeries) Close() error { return s.engine.Close() }
 
 func (*busSeries) CountsSeeds() {}
 
-// Rest has nothing to do: the few servers of the lanes cost little until the engine is closed.
+// Rest implements series, and does nothing: the lanes have few servers, which cost little while they wait for the engine to be closed.
 func (*busSeries) Rest() {}
 
 func (s *busSeries) Episode(ctx context.Context, n uint64) (campaign.Stats, []triage.Candidate, error) {
@@ -112,7 +114,8 @@ func (s *busSeries) Progress() (ran, pending int) {
 	return len(s.ended), 0
 }
 
-// review takes back the episodes whose trials were cut short, and keeps private what the reference has shown in a case.
+// review marks an episode as unfinished if the trial of one of its findings ran out of time. It also marks a finding as a failure of the reference if
+// the reference has failed in the same way in a case, so that the finding stays out of public output.
 func (s *busSeries) review(findings []*triage.Group) {
 	for _, g := range findings {
 		g.ReferenceFailed = g.ReferenceFailed || g.Signature != "" && register.BuildOf(s.reference).Has(g.Signature)

@@ -24,42 +24,47 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// This file fits the search in with the cases.
+// This file schedules the search, which is the episodes of one fuzzer, around the cases of the run.
 
 const (
-	// A --max-time of ampleTime searches leaves the cases time even if trials stretch the search as far as they may.
+	// ampleTime is how many times longer than the search --max-time must be for the search to begin together with the cases. The cases then have
+	// enough time even if trials prolong the search as far as they may.
 	ampleTime = 4
-	// fewCases is how many cases leave the processors mostly idle, because they wait for their servers.
+	// fewCases is the number of remaining cases at or below which the processors are mostly idle, because a case mostly waits for its servers.
 	fewCases = 4
-	// filesForBoth is the least limit on open files that the cases, which plan with all of them, leave enough of.
+	// filesForBoth is the least limit on open files at which a search may run beside the cases. The cases plan as if they had all files to
+	// themselves, so a lower limit would leave the search too few.
 	filesForBoth = 1 << 14
 )
 
 // Options describe the run that a phase is part of.
 type Options struct {
 	Suite *gate.Suite
-	// Cases has the seed, the limits, the new names and the entries of the run.
+	// Cases has the settings of the cases, from which a phase takes the seed, the limits, the names that only the target has, and the register's
+	// entries.
 	Cases gate.Run
 	Out   report.Printer
 	// Campaign has the options of triage.
 	Campaign campaign.Options
 	// Change is [campaign.Env].Change.
 	Change string
-	// Breakpoints is nil unless the changed lines of the target have some.
+	// Breakpoints is nil unless the changed lines of the target have breakpoints.
 	Breakpoints *breakpoints.Set
-	// MeasuresCoverage is set if that of the cases is measured, and Public if the output must not name old bugs.
+	// AllowAdditions is --allow-additions. MeasuresCoverage is set if the run measures the coverage of the cases. Public is set if anybody may read
+	// the output, which then must not name the bugs of released builds.
 	AllowAdditions, MeasuresCoverage, Public bool
 }
 
 // Result is what the phases add to their run.
 type Result struct {
 	Parts []swarm.Part
-	// LeftOut says why it did not run, or not to its end.
+	// LeftOut has a sentence for each search, or part of a search, that did not run, with the reason.
 	LeftOut []string
 	Pairs   []overview.Coverage
-	// SwarmEpisodes and BusEpisodes are nil unless the run has a number of them.
+	// SwarmEpisodes and BusEpisodes say how far each fuzzer got. Each is nil unless the run has planned a fixed number of that fuzzer's episodes.
 	SwarmEpisodes, BusEpisodes *overview.Episodes
-	// StoppedBy says why episodes are left, or why a search by time has not run. It is empty if the cases or a signal have ended the run.
+	// StoppedBy names what has kept episodes from running, such as --max-time. It is empty if all have run, or if the cases or a signal have ended
+	// the run.
 	StoppedBy string
 	// Accepts is set if the baseline accepts a finding.
 	Accepts bool
@@ -73,8 +78,8 @@ func Begin(ctx context.Context, plans Plans, o Options) Phases {
 	return Phases{begin(ctx, plans.Swarm, o), begin(ctx, plans.Bus, o)}
 }
 
-// Overlapping returns the settings of a number of cases, changed so that a hurried search begins once only a few cases are left. The reruns
-// of one flaky case can take minutes, in which the processors would idle.
+// Overlapping returns a copy of settings that starts a postponed search once only a few cases are left. cases is the number of all cases. Without
+// this overlap, the processors would idle during the reruns of one flaky case, which can take minutes.
 func (p Phases) Overlapping(ctx context.Context, settings gate.Run, cases int) gate.Run {
 	hasResult := map[string]bool{}
 	counted := func(event func(*verdict.Result)) func(*verdict.Result) {
@@ -105,8 +110,8 @@ func (p Phases) AwaitSearch(cases gate.Outcome) {
 	}
 }
 
-// Finish runs what is left of the phases. Two searches that follow the cases run side by side, so that a long trial in one does not hold up
-// the other. They take turns only if there are too few open files for both.
+// Finish runs what is left of the phases. Two searches that follow the cases run side by side, so that a long trial in one search does not hold up
+// the other. The searches take turns only if there are too few open files for both.
 func (p Phases) Finish(ctx context.Context, cases gate.Outcome) (Result, error) {
 	if resources.Files() >= filesForBoth {
 		p.swarm.startAfter(ctx, cases)
@@ -125,11 +130,11 @@ func (p Phases) Finish(ctx context.Context, cases gate.Outcome) (Result, error) 
 type phase struct {
 	Plan
 	Options
-	// began is when the cases did.
+	// began is when the cases began. --max-time counts from then.
 	began time.Time
-	// searched ends after the last episode and its trials. It is nil until the search has started.
+	// searched is done after the last episode and the trials of its findings. It is nil until the search has started.
 	searched context.Context
-	// stop gives the search up, and release lets it write its summary.
+	// stop cancels the search. release lets a search that has ended write its summary.
 	stop, release context.CancelFunc
 	running       sync.WaitGroup
 	episodes      *overview.Episodes
@@ -154,7 +159,8 @@ func (p *phase) entryOf(episode uint64) register.Entry {
 	return register.Entry{Kind: register.KindEpisode, Input: p.name, Detail: strconv.FormatUint(episode, 10)}
 }
 
-// closeEpisodes closes the entries of the episodes before next, which have had their trials. Their findings are results of their own.
+// closeEpisodes closes the register's entries for the episodes before next, whose trials are over. Every episode is closed as equal, because a
+// finding is reported as a separate result.
 func (p *phase) closeEpisodes(next uint64) {
 	for ; p.episodes != nil && p.episodes.Next < next; p.episodes.Next++ {
 		judge.CloseEntry(p.Cases.Entries, p.entryOf(p.episodes.Next), outcome.Equal)
@@ -171,7 +177,7 @@ func (p *phase) forgoEpisodes(reason outcome.Outcome) {
 
 func (p *phase) isWanted() bool { return p.Runs(p.Suite) }
 
-// followsCases reports whether the search does not begin with the cases.
+// followsCases reports whether the search waits for the cases, instead of beginning together with them.
 func (p *phase) followsCases() bool { return p.isHurried() || p.excludesCases() }
 
 // isHurried reports whether the search would compete with the cases for a short --max-time.
@@ -179,8 +185,8 @@ func (p *phase) isHurried() bool {
 	return p.Cases.MaxTime > 0 && p.Cases.MaxTime < ampleTime*p.searchTime()
 }
 
-// excludesCases reports whether the search cannot run beside any case: it has a time of its own, there are too few open files for both, it
-// would count in the coverage of the cases, or the cases change the baseline's mode.
+// excludesCases reports whether the search must not run beside any case. That is so if the search has a fixed duration, if there are too few open
+// files for both, if the episodes would count in the coverage of the cases, or if the cases switch the baseline between modes.
 func (p *phase) excludesCases() bool {
 	return p.Duration > 0 || resources.Files() < filesForBoth || p.MeasuresCoverage || len(p.Suite.Modes()) > 1
 }
@@ -190,8 +196,8 @@ func (p *phase) isStopped(cases gate.Outcome) bool {
 	return cases.NotRun != nil || p.Cases.FailFast && failed
 }
 
-// comparesNothing reports whether all cases were skipped. The fuzzers' checks alone must not turn such a run green. The rest of a
-// stopped run has only some of the cases, and owes its episodes whatever becomes of them.
+// comparesNothing reports whether all cases were skipped. The fuzzers' checks alone must not turn such a run green. A run that continues a stopped
+// one (--rest-of) is exempt: it has only some of the cases, and must run its episodes even if those cases are all skipped.
 func (p *phase) comparesNothing(cases gate.Outcome) bool {
 	return !p.isRest && len(cases.Results) > 0 && !slices.ContainsFunc(cases.Results, func(r *verdict.Result) bool { return r.Verdict != verdict.Skip })
 }
@@ -253,7 +259,7 @@ func (p *phase) finish(ctx context.Context, cases gate.Outcome) error {
 	return nil
 }
 
-// stoppedByMaxTime follows the words "stopped by".
+// stoppedByMaxTime returns the reason that the report prints after the words "stopped by".
 func (p *phase) stoppedByMaxTime() string {
 	return "--max-time, before the end of the " + strings.TrimSuffix(p.results, "/")
 }

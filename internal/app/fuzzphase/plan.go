@@ -16,25 +16,27 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
-// leastSearch goes with [fuzzer].slowEpisode.
+// leastSearch is the lower bound of the estimate of a search's time, which is otherwise the number of episodes times [fuzzer].slowEpisode.
 const leastSearch = 2 * time.Minute
 
 // fuzzer is what distinguishes the phases.
 type fuzzer struct {
-	// name is the word after "slotdiff fuzz", and results begins the names of its results.
+	// name is the word after "slotdiff fuzz". results is the prefix of the names of the fuzzer's results.
 	name, results string
-	// check is what an old baseline predates.
+	// check identifies this fuzzer among the checks that a baseline may predate. Such a baseline turns the fuzzer off by default.
 	check checks.Set
-	// slowEpisode estimates the search of a server that hangs in most episodes. Redis needs a fraction of that on a busy machine.
+	// slowEpisode estimates the time per episode for a server that hangs in most episodes. Redis needs a fraction of that time, even on a busy
+	// machine.
 	slowEpisode time.Duration
-	// open returns a [campaign.UnsuitedError] for servers that the fuzzer cannot test. It completes opts. limited also ends with --max-time.
+	// open makes the engine, and completes opts. It returns a [campaign.UnsuitedError] for servers that the fuzzer cannot test. limited is like ctx,
+	// but also ends at --max-time.
 	open func(ctx, limited context.Context, p *phase, opts *campaign.Options) (series, error)
 }
 
 // Plans says which episodes a run has. The zero value has none.
 type Plans struct{ Swarm, Bus Plan }
 
-// DefaultPlans returns those of a complete gate.
+// DefaultPlans returns the plans of a complete gate.
 func DefaultPlans() Plans {
 	return Plans{Plan{fuzzer: swarmFuzzer, Episodes: swarmEpisodes}, Plan{fuzzer: busFuzzer, Episodes: busEpisodes}}
 }
@@ -50,7 +52,7 @@ func (p *Plans) Resume(earlier *evidence.Summary) {
 	}
 }
 
-// HasLeftEpisodes reports whether a run has not got to the end of its share.
+// HasLeftEpisodes reports whether a run has stopped before the last episode that was planned for it.
 func HasLeftEpisodes(sum *evidence.Summary) bool {
 	return sum.Episodes.Shortfall() != "" || sum.BusEpisodes.Shortfall() != ""
 }
@@ -58,15 +60,15 @@ func HasLeftEpisodes(sum *evidence.Summary) bool {
 // Plan has the episodes of one fuzzer.
 type Plan struct {
 	fuzzer
-	// Episodes is their number over all shards. It is zero if the search goes by Duration instead.
+	// Episodes is the number of episodes in all shards together. It is zero if the search runs for Duration instead.
 	Episodes uint64
 	Duration time.Duration
 	Shard    campaign.Shard
-	// Asked is set if the user has given either.
+	// Asked is set if the user has chosen Episodes or Duration.
 	Asked bool
 	// AllCases is set if the run, with its other shards, has all cases.
 	AllCases bool
-	// isRest is set if the run continues an earlier one, and resume is the first episode which that run has left.
+	// isRest is set if the run continues an earlier run. resume is then the first episode that the earlier run did not finish.
 	isRest bool
 	resume uint64
 }
@@ -85,20 +87,20 @@ func (p Plan) end() uint64 { return p.startOf(p.Shard.Index + 1) }
 // First returns the number of the run's first episode.
 func (p Plan) First() uint64 { return min(max(p.startOf(p.Shard.Index), p.resume), p.end()) }
 
-// Share returns how many it has.
+// Share returns the number of episodes that this run has to do.
 func (p Plan) Share() uint64 { return p.end() - p.First() }
 
-// Searches reports whether it has any.
+// Searches reports whether this run has any episodes to do, by number or by duration.
 func (p Plan) Searches() bool { return p.Share() > 0 || p.Duration > 0 }
 
-// Runs also considers the baseline, whose age turns a phase off unless the user has asked for it.
+// Runs reports whether the search takes place. A baseline that predates the fuzzer turns the search off, unless the user has asked for the search.
 func (p Plan) Runs(s *gate.Suite) bool {
 	return p.Searches() && (p.Asked || !s.Baseline.Predates().Has(p.check))
 }
 
 // Planned returns the episodes of a run before the first has begun, or nil if the run has no number of them.
 func (p Plan) Planned(s *gate.Suite) *overview.Episodes {
-	finishedEarlier := p.resume > 0 && p.resume == p.end() // the rest of this run must know that too
+	finishedEarlier := p.resume > 0 && p.resume == p.end() // a run that continues this one must know that too
 	if !finishedEarlier && (!p.Runs(s) || p.Duration > 0) {
 		return nil
 	}
@@ -109,12 +111,13 @@ func (p Plan) Planned(s *gate.Suite) *overview.Episodes {
 	return episodes
 }
 
-// searchTime is how long the search may well take, not counting its trials. It limits only a search by Duration.
+// searchTime estimates how long a slow search takes, not counting its trials. The result is a limit only for a search by Duration.
 func (p Plan) searchTime() time.Duration {
 	return cmp.Or(p.Duration, max(leastSearch, time.Duration(p.Share())*p.slowEpisode))
 }
 
-// prefix begins the names of its results. Each part of a gate has its own, because a merge keeps only one result of a name.
+// prefix returns the start of the names of the search's results. Each shard and each continued run has its own prefix, such as one that ends in
+// "shard2/from150/", because a merge keeps only one result per name.
 func (p Plan) prefix() string {
 	prefix := p.results
 	if p.Shard.Index > 0 {

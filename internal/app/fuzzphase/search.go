@@ -25,12 +25,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// This file runs the campaign.
+// This file runs the campaign of one phase.
 
-// overhead is the time that its set-up and its last confirmations may take.
+// overhead is the part of --max-time that is reserved for a campaign's set-up and its last confirmations.
 const overhead = 20 * time.Second
 
-// series is the engine of a gate. Its campaign's seeds are the numbers of the episodes.
+// series is a fuzzer's engine as a gate uses it. Where a campaign passes a seed, a series takes the number of an episode.
 type series interface {
 	campaign.Engine
 	campaign.Counting
@@ -43,10 +43,11 @@ type series interface {
 	Next() uint64
 }
 
-// reviewer is implemented by a series that needs to see the findings before that, and may amend them.
+// reviewer is implemented by a series that must see the findings before Next is called. review may amend the findings.
 type reviewer interface{ review([]*triage.Group) }
 
-// search takes rejoin for the campaign's options.
+// search runs the fuzzer's campaign, and stores what it finds in p.result. It calls rejoin after the last trial, and writes the summary only when
+// rejoin has returned.
 func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 	began, opts, limited := time.Now(), p.Campaign, ctx
 	opts.Seed, opts.Execs, opts.Duration, opts.Patient, opts.Out = p.First(), p.Share(), p.Duration, true, io.Discard
@@ -55,7 +56,7 @@ func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 		end := p.began.Add(p.Cases.MaxTime)
 		left := time.Until(end) - overhead
 		if left < cmp.Or(p.Duration, overhead) {
-			if p.Duration > 0 { // otherwise the count of episodes says so
+			if p.Duration > 0 { // a search by number reports its missing episodes instead
 				p.leaveOut("fuzz " + p.name + " did not run: --max-time leaves it no time.")
 				p.result.StoppedBy = p.stoppedByMaxTime()
 			}
@@ -101,7 +102,7 @@ func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 	p.closeEpisodes(next)
 	p.openTrials(sum.Findings)
 	if ctx.Err() != nil {
-		sum.Findings = slices.DeleteFunc(sum.Findings, func(g *triage.Group) bool { return g.OutOfTime }) // the rest of the run repeats them
+		sum.Findings = slices.DeleteFunc(sum.Findings, func(g *triage.Group) bool { return g.OutOfTime }) // the run that continues this one repeats them
 		err = errors.Join(err, fmt.Errorf("interrupted after %s", plural.Of(next-p.First(), "episode")))
 	} else if p.episodes.Shortfall() == "" {
 		episodes := plural.Of(sum.Totals.Episodes, "episode")
@@ -110,7 +111,8 @@ func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 	return errors.Join(err, p.summarize(sum, began))
 }
 
-// openTrials opens an entry for each finding whose trial was cut short, if the rest of the run is going to repeat its episode.
+// openTrials opens an entry in the register for each finding whose trial ran out of time, if a later run (--rest-of) is going to repeat the finding's
+// episode. The open entry keeps this run incomplete.
 func (p *phase) openTrials(findings []*triage.Group) {
 	for _, g := range findings {
 		if g.OutOfTime && p.episodes.Shortfall() != "" {
@@ -151,7 +153,7 @@ func (p *phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
 	for _, g := range sum.Findings {
 		p.result.Accepts = p.result.Accepts || g.Known != ""
 	}
-	sum.Seed = p.Cases.Seed // that of the command which repeats the run
+	sum.Seed = p.Cases.Seed // the seed of the gate, which a user needs to repeat the run
 	p.result.Parts, err = swarm.Parts(p.prefix(), sum, began)
 	return err
 }

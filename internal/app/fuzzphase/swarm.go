@@ -20,12 +20,12 @@ import (
 )
 
 const (
-	// swarmEpisodes is enough to meet, in 98 of 100 runs, a regression that one episode in a hundred shows.
+	// swarmEpisodes is the number of swarm episodes in a gate. If one episode in a hundred shows a regression, 98 of 100 runs meet that regression.
 	swarmEpisodes = 400
-	// tracesPerCPU run in parallel with the cases. More would only need more clusters.
+	// tracesPerCPU limits the episodes that run at once while the cases run too. A higher number would only need more clusters.
 	tracesPerCPU = 2
-	// loneTracesPerCPU replaces it for a server that runs only as a single node. Such a cluster is cheap, and a young server's old bugs keep
-	// many of its traces waiting for a timeout.
+	// loneTracesPerCPU replaces tracesPerCPU for a server that runs only as a single node. Such a cluster is cheap, and a young server's old bugs
+	// keep many of the traces waiting for a timeout.
 	loneTracesPerCPU = 6
 )
 

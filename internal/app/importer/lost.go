@@ -16,8 +16,9 @@ func couldNotConnect(a *session.Action) bool {
 	return connectionWasLost(a) && strings.HasPrefix(a.Reply[0], "Could not")
 }
 
-// wasRunning reports whether a node may have been up when it got a command that ended so. redis-cli reconnects when a server closes
-// the connection, so it prints the same for a command that kills the server as for one that it never sent.
+// wasRunning reports whether a node may have been up when it was sent a command for which redis-cli printed a connection error. The error alone does
+// not tell: redis-cli reconnects when a server closes the connection, so it prints the same for a command that kills the server as for a command that
+// it never sent.
 func (b *builder) wasRunning(a *session.Action, h *host) bool {
 	switch {
 	case h.down, h.last != nil && connectionWasLost(h.last):
@@ -25,6 +26,6 @@ func (b *builder) wasRunning(a *session.Action, h *host) bool {
 	case b.Hints&session.HintStop != 0:
 		return b.ShowsCrash
 	}
-	hadConnection := a.ShowsDB || h.last != nil // a prompt shows the address only while it is connected
+	hadConnection := a.ShowsDB || h.last != nil // redis-cli's prompt shows the address only while connected
 	return hadConnection || b.AboutCrash
 }

@@ -5,8 +5,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/session"
 )
 
-// noteRewrites adds a note for each argument that the case spells otherwise than the input. named is the command with names for its
-// nodes and no other change; all those share one note. The notes go into the case, so they do not quote the input.
+// noteRewrites adds a note for each argument that the case spells differently from the input. words is the command as the case has it. named is the
+// command with only the ids and addresses of nodes replaced by names; all those replacements share one note. The notes go into the case, so they do
+// not quote the input.
 func (b *builder) noteRewrites(a *session.Action, named, words []scenario.Word) {
 	hasName := false
 	for i, arg := range a.Args {

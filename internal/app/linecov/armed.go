@@ -14,12 +14,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/breakpoints"
 )
 
-// This file measures the changed lines of an ordinary build.
+// This file measures which changed lines run in an ordinary build, which has no instrumentation for coverage, by means of breakpoints.
 
 // Armed are the changed lines that have breakpoints.
 type Armed struct {
 	set *breakpoints.Set
-	// changes has all of them as gaps.
+	// changes lists every changed line as a gap. Coverage removes the lines that have run.
 	changes   evidence.Changes
 	addresses map[place][]uint64
 }
@@ -30,7 +30,8 @@ type place struct {
 	line int
 }
 
-// Arm arms a set with the lines that differ from the commit. Some servers must have started with that set, so that it knows their programs.
+// Arm puts breakpoints into set for the lines that differ from the base commit. Some servers must already have started with set, because that is how
+// set learns which programs they run.
 func (b *Base) Arm(ctx context.Context, set *breakpoints.Set) (*Armed, error) {
 	program, table, err := b.ownProgram(ctx, set.Programs())
 	if err != nil {
@@ -71,7 +72,8 @@ func (f *File) firstLineOf(function string) *Line {
 	return nil
 }
 
-// ownProgram returns the program with the most source files in the work tree, and its table of those files.
+// ownProgram finds the server among programs, which may include wrappers. It returns the program that has the most source files in the work tree, and
+// a line table of those files.
 func (b *Base) ownProgram(ctx context.Context, programs []string) (best string, table *lineTable, _ error) {
 	if programs == nil {
 		return "", nil, errors.New("the target is no dynamically linked program that slotdiff starts on this machine")
@@ -100,8 +102,9 @@ func (b *Base) ownProgram(ctx context.Context, programs []string) (best string, 
 		"or keep its separate debug file next to it")
 }
 
-// keep leaves only the files of a work tree, under their paths in it. A program that was built in another directory has other paths, so such a
-// file is taken for the source whose name is the longest end of its path.
+// keep drops all files but those of the work tree at root, and renames each to its path in that tree. A program that was built in another directory
+// has other paths, so a file outside root is matched with the source whose name is the longest suffix of the file's path: /build/src/db.c is
+// src/db.c.
 func (t *lineTable) keep(root string, sources []string) {
 	slices.Sort(sources)
 	kept := Profile{}
@@ -123,10 +126,10 @@ func (t *lineTable) keep(root string, sources []string) {
 	t.Profile = kept
 }
 
-// systemHeaders are not the work tree's, whatever their names.
+// systemHeaders is the directory whose files never belong to the work tree, even if a source has the same name.
 const systemHeaders = "/usr/include/"
 
-// join adds a file to another, because units may reach it by different paths.
+// join adds the lines and functions of from to to. One source file can occur twice, because compilation units may reach it by different paths.
 func (t *lineTable) join(to, from *File) {
 	for name, fn := range from.Functions {
 		to.addFunction(name, fn.Line, 0)
@@ -137,7 +140,7 @@ func (t *lineTable) join(to, from *File) {
 	}
 }
 
-// Coverage says which of the lines have not run so far.
+// Coverage says which of the changed lines have not run so far.
 func (p *Armed) Coverage() *evidence.Coverage {
 	hit, servers, err := p.set.Hits()
 	if err == nil && servers == 0 {

@@ -9,16 +9,17 @@ import (
 	"sync"
 )
 
-// lineTable is what the debug information of an ordinary build says about its lines. Nothing in its profile has run.
+// lineTable is what the debug information of an ordinary build says about the source lines. Every line in the Profile has a count of zero.
 type lineTable struct {
 	Profile
-	// addresses has the beginnings of a line's statements, in each place where its code was inlined.
+	// addresses has the address at which each statement of a line begins, in every place where the line's code was inlined.
 	addresses map[*Line][]uint64
-	// symbols has the names of the functions by their addresses, while a unit is read whose other entries are in a .dwo file.
+	// symbols maps addresses to function names. It is set only while a split compilation unit is read, whose function entries are in a .dwo file.
 	symbols map[uint64]string
 }
 
-// readLineTable returns an empty table for a program that has none. Go's runtime would not survive a breakpoint, so its programs count as such.
+// readLineTable reads the line table of an ELF program. The table is empty if the program has no debug information, and also for a Go program,
+// because Go's runtime would not survive a breakpoint.
 func readLineTable(program string) (*lineTable, error) {
 	t := &lineTable{Profile: Profile{}, addresses: map[*Line][]uint64{}}
 	f, err := elf.Open(program)
@@ -89,8 +90,8 @@ func (t *lineTable) addUnit(data *dwarf.Data, unit *dwarf.Entry) ([]*dwarf.LineF
 	}
 }
 
-// addSequence adds the rows of contiguous code. The linker moves the code that it discards to address zero, from where its rows may point into
-// the middle of other instructions.
+// addSequence adds the line table's rows for one piece of contiguous code. It skips a sequence at address zero: the linker moves discarded code
+// there, and the rows of that code may point into the middle of other instructions.
 func (t *lineTable) addSequence(rows []dwarf.LineEntry, end uint64) {
 	if len(rows) == 0 || rows[0].Address == 0 || rows[0].Address > end {
 		return
@@ -107,7 +108,8 @@ func (t *lineTable) addSequence(rows []dwarf.LineEntry, end uint64) {
 	}
 }
 
-// addDefinition notes where a function begins. A method has its name, and often its file, in the entry that declares it.
+// addDefinition notes where a function begins. For a method, the name and often the file are not in e, but in the DWARF entry of the method's
+// declaration.
 func (t *lineTable) addDefinition(data *dwarf.Data, e *dwarf.Entry, files []*dwarf.LineFile) {
 	line, located := e.Val(dwarf.AttrDeclLine).(int64)
 	if !located || e.Val(dwarf.AttrDeclaration) != nil {
@@ -131,7 +133,7 @@ func (t *lineTable) addDefinition(data *dwarf.Data, e *dwarf.Entry, files []*dwa
 	}
 }
 
-// nameFunctions gives each line of a file the last function that begins before it, or on it.
+// nameFunctions assigns each line of a file to a function: the last one that begins on or before that line.
 func (f *File) nameFunctions() {
 	begins := map[int]string{}
 	for name, fn := range f.Functions {

@@ -12,7 +12,7 @@ import (
 
 // This file reads debug information that is partly or completely outside the program.
 
-// isSplit reports whether a unit was compiled with -gsplit-dwarf. The program then has its lines, but not its functions.
+// isSplit reports whether a unit was compiled with -gsplit-dwarf. The program then has the unit's lines, but not the unit's functions.
 func isSplit(unit *dwarf.Entry) bool {
 	const gnuDwoName dwarf.Attr = 0x2130 // what DWARF 4 has in place of AttrDwoName
 	return unit.Val(dwarf.AttrDwoName) != nil || unit.Val(gnuDwoName) != nil
@@ -30,14 +30,14 @@ func functionSymbols(f *elf.File) map[uint64]string {
 	return names
 }
 
-// linkedDebugFile returns the file that objcopy --add-gnu-debuglink has named in a program, if it is next to the program, or else nil.
-// Its checksum must match, because the addresses of another build would put breakpoints inside instructions.
+// linkedDebugFile returns the file that objcopy --add-gnu-debuglink has named in a program, if it is next to the program, or else nil. The file's
+// checksum must match, because the addresses of another build would put breakpoints inside instructions.
 func linkedDebugFile(program string, f *elf.File) *elf.File {
 	section := f.Section(".gnu_debuglink")
 	if section == nil {
 		return nil
 	}
-	link, _ := section.Data() // what cannot be read is too short
+	link, _ := section.Data() // unreadable data fails the length check below
 	name, rest, _ := bytes.Cut(link, []byte{0})
 	if len(rest) < crc32.Size {
 		return nil

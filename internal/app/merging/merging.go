@@ -86,7 +86,7 @@ func (o Options) mergeRuns(rules *gate.Gate, dirs []string) error {
 	return o.end(sum, errors.Join(err, problems, o.print(sum, dir, notes...)))
 }
 
-// checkBaselines reports the entries that no shard used, and adds the new ones.
+// checkBaselines reports the baseline entries that no shard has used. With --update-baseline, it also adds entries for the new causes.
 func (o Options) checkBaselines(rules *gate.Gate, sum *evidence.Summary) (notes []string, _ error) {
 	if len(o.Rules.Baselines) == 0 || sum.Target == nil {
 		return nil, nil
@@ -113,7 +113,7 @@ func (o Options) mergeCampaigns(dirs []string) error {
 	return o.end(run, errors.Join(err, enc.Encode(sum)))
 }
 
-// print shows a merged run as run does at its end.
+// print prints a merged run in the form in which slotdiff run prints its final summary.
 func (o Options) print(sum *evidence.Summary, dir string, notes ...string) error {
 	out := o.Output.Printer()
 	for _, note := range append(report.Untested(sum), notes...) {
@@ -141,7 +141,7 @@ func MergeBugs(into string, dirs []string, stdout io.Writer) error {
 		if _, err := os.ReadDir(dir); err != nil {
 			return fmt.Errorf("merge: %w", err)
 		}
-		if runs, _ := evidence.FindRuns(dir); runs != nil || bugs.IsFolder(dir) { // it is an error to find none
+		if runs, _ := evidence.FindRuns(dir); runs != nil || bugs.IsFolder(dir) { // FindRuns fails if it finds no run, which is fine here
 			return fmt.Errorf("merge: %s is no collection of bugs; with --bugs, name the directories that the shards were given as --bugs", dir)
 		}
 	}

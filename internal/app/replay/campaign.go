@@ -29,7 +29,7 @@ func Findings(dir string) (folders []string) {
 		if !r.Finding || filepath.Join(r.File, "..", "..") != filepath.Join(records[0].File, "..", "..") {
 			return nil
 		}
-		// The replay of a trace or a schedule is a campaign itself, which moves the link "latest".
+		// Resolve the link "latest" at once. The replay of a trace or a schedule is a campaign itself, and moves that link.
 		folder, err := filepath.EvalSymlinks(filepath.Dir(r.File))
 		if err != nil { // the user may delete a finding
 			continue

@@ -25,7 +25,7 @@ type Source struct {
 	Stdin io.Reader
 	// Out is the directory below which raw inputs are saved as cases.
 	Out string
-	// Adopt sets the flags of a record that the user has not given, which may change Rules and Servers.
+	// Adopt takes over the flags of the recorded run, except those that the user has given. It may change Rules and Servers.
 	Adopt   func(Record) error
 	Rules   *gate.Options
 	Servers *servers.Flags
@@ -35,7 +35,7 @@ type Source struct {
 // Loaded has the cases of a replay.
 type Loaded struct {
 	Cases []*scenario.Case
-	// Live selects a sheet for two builds, which the run has yet to make.
+	// Live selects a live sheet, which is not in Cases because the run makes it only after both builds are open.
 	Live selection.Filter
 	// Inputs has the raw inputs, by the file name of the case that sends each.
 	Inputs map[string]Input
@@ -127,7 +127,8 @@ func (l *loader) findPlain(arg string) (*scenario.Case, error) {
 	return nil, err
 }
 
-// caseOf loads the case of a record. The saved copy counts, because this version may have another case of that name, or none.
+// caseOf loads the case of a record. The copy that the run saved has priority, because this version of slotdiff may have a different case of that
+// name, or none.
 func (l *loader) caseOf(record Record) (*scenario.Case, error) {
 	_, missing := os.Stat(record.File)
 	if record.Finding {

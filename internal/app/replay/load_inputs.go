@@ -13,7 +13,8 @@ import (
 
 // This file saves the raw inputs of other fuzzers as cases.
 
-// ofFolder writes the cases of the crashing inputs in a folder, and returns them. Of inputs with the same bytes, the first counts.
+// ofFolder writes the cases of the crashing inputs in a folder, and returns them. If several inputs have the same bytes, only the first becomes a
+// case.
 func (l *loader) ofFolder(files []string) (cases []*scenario.Case, err error) {
 	seen := map[string]bool{}
 	for _, file := range files {
@@ -55,7 +56,7 @@ func (l *loader) ofInput(file string) (*scenario.Case, error) {
 func (l *loader) saveInput(file string, input []byte) (*scenario.Case, error) {
 	name := filepath.Base(file)
 	base := SafeName(name[:min(100, len(name))])
-	if _, taken := l.loaded.Inputs[base+scenario.Ext]; taken { // each instance of AFL++ counts from zero
+	if _, taken := l.loaded.Inputs[base+scenario.Ext]; taken { // AFL++ instances reuse each other's file names
 		base += "-" + strconv.Itoa(len(l.loaded.Inputs))
 	}
 	l.loaded.Inputs[base+scenario.Ext] = Input{File: file, Size: len(input)}

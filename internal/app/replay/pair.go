@@ -13,9 +13,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file bisects the findings of the swarm that no build shows alone: a changed answer, and a target that cannot take turns.
+// This file bisects the findings of the swarm that show only when two builds are compared: a changed answer, and a target that cannot run in virtual
+// time.
 
-// pairHeading matches the part of a trace's first line that identifies such a finding.
+// pairHeading matches the start of a trace's first line if the trace is a finding that takes two builds. The submatch identifies the finding.
 var pairHeading = lazyre.New(`\A# (two builds differ in [^\r\n]*|` + clock.CannotTakeTurns + `)`)
 
 func pairHeadingOf(text []byte) string {
@@ -25,7 +26,7 @@ func pairHeadingOf(text []byte) string {
 	return ""
 }
 
-// IsOfPair reports whether the file is such a finding.
+// IsOfPair reports whether the saved file is a finding of the swarm that shows only when two builds are compared.
 func (s *Saved) IsOfPair() bool { return s.Bug.Kind == bugs.Trace && pairHeadingOf(s.Bug.Text) != "" }
 
 // hiding are the outcomes under which a difference may have gone unseen.
@@ -34,7 +35,8 @@ var hiding = []outcome.Outcome{
 	outcome.Unfinished,
 }
 
-// BisectPair returns the exit code for a campaign that has run the file on two builds, and a line that says why. Its files must still exist.
+// BisectPair returns the exit code for git bisect run after a campaign has run the saved file on two builds, and a line that says why. The files of
+// the campaign's findings must still exist, because their headings are read.
 func (s *Saved) BisectPair(sum *campaign.Summary) (code int, line string) {
 	heading := pairHeadingOf(s.Bug.Text)
 	for _, g := range sum.Findings {

@@ -13,17 +13,19 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
-// Seen is what a replay has found out besides its report. That can fail a replay whose report has passed, and decides a bisection.
+// Seen is what a replay has found out apart from its report, such as in extra runs of the input. These observations can fail a replay whose report
+// has passed, and they decide a bisection.
 type Seen struct {
 	// Times is how often [Seen.Ask] runs an input. Zero leaves that to the bug's record.
 	Times int
 	// Confirmation is nil unless the case is a finding.
 	Confirmation *Confirmation
-	// Replayed is the same as Confirmation for a trace, a schedule, or the case of a bug.
+	// Replayed is the result of running a trace, a schedule or the case of a known bug. It is to these inputs what Confirmation is to a finding's
+	// case.
 	Replayed *bugs.Result
-	// Results are those of the cases. They are nil if the run has not got that far.
+	// Results are the results of the cases. The field is nil if the run has ended before the cases.
 	Results []*verdict.Result
-	// Bisected is the exit code for a finding that takes two builds, or nil.
+	// Bisected is the exit code for git bisect run if the finding takes two builds, and nil otherwise.
 	Bisected *int
 }
 
@@ -33,8 +35,8 @@ func (s *Seen) Ask(ctx context.Context, target *bugs.Target, b *bugs.Bug) string
 	return s.Replayed.Line()
 }
 
-// DespitePass returns the error for a replay whose report has passed, although the finding or the bug in a file is not known to be gone.
-// A control has no target that could have the finding.
+// DespitePass is called for a replay whose report has passed. It returns an error if the finding or the bug in file is nevertheless not known to be
+// gone, for example because an earlier run of the input showed it. A finding's confirmation does not count in a control, which has no target.
 func (s *Seen) DespitePass(file string, isControl bool) error {
 	switch {
 	case slices.ContainsFunc(s.Results, func(r *verdict.Result) bool { return r.Verdict != verdict.Pass }): // such as an accepted difference
@@ -48,8 +50,8 @@ func (s *Seen) DespitePass(file string, isControl bool) error {
 	return nil
 }
 
-// DemandTarget returns an error if a file has the bug of another server, and the user has named no target. A record has no command to take
-// instead, because anyone who can edit it could then run a program.
+// DemandTarget returns an error if file records a bug of a server other than the bundled node, and the user has given no --target. The record cannot
+// supply the target's command, because anyone who can edit a record could then run a program.
 func DemandTarget(file string, targetGiven bool) error {
 	if !IsOfBug(file) || targetGiven {
 		return nil

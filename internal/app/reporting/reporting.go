@@ -50,7 +50,7 @@ func (o Options) Prepare() error {
 // IsForGitHub reports whether the output has annotations for GitHub.
 func (o Options) IsForGitHub() bool { return report.Format(o.Format) == report.GitHub }
 
-// IsPublic reports whether anybody may read the output, which then must not name a crash that has shipped.
+// IsPublic reports whether anybody may read the output, which then must not name a crash that is in a released build.
 func (o Options) IsPublic() bool { return evidence.HidesShipped(o.IsForGitHub()) }
 
 // Printer returns a new printer for the standard output.
@@ -84,8 +84,8 @@ func Lines(w io.Writer) func(string) {
 	}
 }
 
-// Status is like [Lines], for the messages of a driver that opens a server. The first line of such a message says what happens. Any others
-// have details, such as the error of a container engine, and are printed only with -v.
+// Status is like [Lines], for the messages of a driver that opens a server. The first line of a message says what happens. Further lines have
+// details, such as the error of a container engine, and are printed only with -v.
 func (o Options) Status() func(string) {
 	say := Lines(o.Stderr)
 	return func(message string) {

@@ -1,9 +1,8 @@
-// Package salvage finishes the run directory of a worker that the Go runtime has ended, as it does for a panic that no goroutine recovers,
-// or that has had no time to shut down after a signal.
-// The worker hands its plan and each result to the supervisor as it goes, with [ownbug.Keep]. The supervisor publishes them as a stopped
-// run, which --rest-of can continue.
+// Package salvage finishes the run directory of a worker process that has died: of a panic that no goroutine recovered, or of a signal that left no
+// time to shut down. While it runs, the worker hands its plan and each result to the supervisor process with [ownbug.Keep]. The supervisor publishes
+// those results as a stopped run, which --rest-of can continue.
 //
-// A campaign needs none of this: it writes each finding and its state at once.
+// A campaign needs no salvage, because it writes each finding and its own state to disk at once.
 package salvage
 
 import (
@@ -27,7 +26,7 @@ type Plan struct {
 	Args []string
 	// Cases has one element for each case and mode.
 	Cases []Case
-	// The other fields are those of [evidence.Summary].
+	// The remaining fields are copied to the fields of the same names in [evidence.Summary].
 	Shard, Selection      string
 	BaselineFormat        int
 	Episodes, BusEpisodes *overview.Episodes
@@ -39,7 +38,7 @@ type Case struct {
 	Steps      int
 }
 
-// record is what a worker keeps. Package evidence sends the head of the summary, and each result with its causes.
+// record is one message from the worker to the supervisor. [Announce] sends Plan. Package evidence sends Head, and then each Result with its Causes.
 type record struct {
 	Plan   *Plan                 `json:"plan,omitempty"`
 	Head   *evidence.Summary     `json:"head,omitempty"`
@@ -50,14 +49,14 @@ type record struct {
 // Announce tells the supervisor the plan for the run directory that was created last.
 func Announce(p Plan) { ownbug.Keep(record{Plan: &p}) }
 
-// Publish finishes the directory of the last run in the records of a worker, and returns its name. That is empty if no run was under way.
-// stoppedBy is [evidence.Summary].Stopped.
+// Publish finishes the directory of the last run in a worker's records, and returns the directory's name. The name is empty if no run was under way.
+// stoppedBy becomes [evidence.Summary].Stopped.
 func Publish(records [][]byte, stoppedBy string) (dir string, _ error) {
 	sum, plan, err := replay(records)
 	if err != nil || sum == nil || plan == nil {
 		return "", err
 	}
-	if _, err := os.Stat(plan.Dir); errors.Is(err, os.ErrNotExist) { // the worker has finished it
+	if _, err := os.Stat(plan.Dir); errors.Is(err, os.ErrNotExist) { // the worker has finished the run, and renamed the directory
 		return "", nil
 	}
 	plan.markRest(sum)
@@ -98,7 +97,7 @@ func replay(records [][]byte) (sum *evidence.Summary, plan *Plan, _ error) {
 	return sum, plan, nil
 }
 
-// markRest makes a summary that of a stopped run, which has left the cases without a result.
+// markRest marks sum as interrupted, and lists in it the planned cases that have no result.
 func (p *Plan) markRest(sum *evidence.Summary) {
 	left := slices.Clone(p.Cases)
 	for _, done := range sum.Cases {

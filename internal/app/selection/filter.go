@@ -23,7 +23,7 @@ type Filter struct {
 	Patterns, Profiles, Commands []string
 	// Sheets is set if the run may have live sheets.
 	Sheets bool
-	// Rest names the cases that --rest-of leaves. It is nil without that flag.
+	// Rest names the cases that an earlier run has left unfinished, with --rest-of. It is nil without that flag.
 	Rest []string
 }
 
@@ -63,7 +63,7 @@ func (f Filter) Live(ctx context.Context, suite *gate.Suite, shard campaign.Shar
 	if sheets, err = scenario.Select(sheets, patterns); err != nil {
 		return nil, err
 	}
-	sheets, _ = catalog.Sending(sheets, f.Commands) // a stored case sends each, so no sheet has to
+	sheets, _ = catalog.Sending(sheets, f.Commands) // matching no sheet is no error: a stored case sends each command
 	return slices.DeleteFunc(catalog.Shard(sheets, shard.Index, shard.Count), func(c *scenario.Case) bool {
 		isDone := f.Rest != nil && !slices.Contains(f.Rest, c.Name())
 		return isDone || len(f.Profiles) > 0 && !slices.Contains(f.Profiles, runner.DemandOf(c).Profile)

@@ -50,7 +50,8 @@ func optInCases(patterns []string) (cases []*scenario.Case, err error) {
 	return cases, nil
 }
 
-// patternsFor returns the patterns of a run. Without any, --profile unsafe and fixes add their cases to all the others.
+// patternsFor returns the patterns of a run. If the user has given no pattern, an opt-in profile such as --profile unsafe adds its cases to all the
+// others.
 func patternsFor(args, profiles []string) []string {
 	optIn := slices.DeleteFunc(slices.Clone(profiles), func(p string) bool { return !profile.OptIn(p) })
 	if len(args) == 0 && len(optIn) > 0 {
@@ -59,7 +60,7 @@ func patternsFor(args, profiles []string) []string {
 	return args
 }
 
-// OfProfiles returns the cases of the profiles valkey and tls that are wanted.
+// OfProfiles returns the cases of the profile valkey, of the profile tls, or of both, as the arguments ask.
 func OfProfiles(valkey, tls bool) ([]*scenario.Case, error) {
 	var names []string
 	if valkey {

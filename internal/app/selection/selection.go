@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
-// Cases returns the cases that the patterns match. An error in the file of any of them is an error.
+// Cases returns the cases that the patterns match. Unlike [Valid], it fails if the file of any matched case has an error.
 func Cases(patterns []string) ([]*scenario.Case, error) {
 	list, invalid, err := Valid(patterns, scenario.MixesListed)
 	if err = errors.Join(err, invalid); err != nil {
@@ -40,7 +40,7 @@ func Valid(patterns []string, mixes scenario.Mixes) (list []*scenario.Case, inva
 	return catalog.Select(patterns, mixes, optIn...)
 }
 
-// One returns the only case that a pattern matches. command is for the error.
+// One returns the only case that a pattern matches. command, such as "replay", begins the error message.
 func One(command, pattern string) (*scenario.Case, error) {
 	cases, err := Cases([]string{pattern})
 	if err != nil {
@@ -52,7 +52,7 @@ func One(command, pattern string) (*scenario.Case, error) {
 	return cases[0], nil
 }
 
-// IsSelectable is false for the name of a fuzzer's finding, and for that of a case which is gone.
+// IsSelectable reports whether a pattern can select the result of this name. It cannot select a fuzzer's finding, or a case that no longer exists.
 func IsSelectable(name string) bool {
 	file, _ := scenario.SplitMix(name)
 	area, _, _ := strings.Cut(file, "/")
@@ -63,7 +63,8 @@ func IsSelectable(name string) bool {
 	return err == nil || IsLive(name) || profile.OptIn(area)
 }
 
-// WithInvalid adds the errors of the case files that were left out to the result of the other cases. Both may be nil.
+// WithInvalid joins result, the error of a command that has run the valid cases, with invalid, the errors of the case files that were left out.
+// Either may be nil. Invalid files make the command incomplete.
 func WithInvalid(result, invalid error) error {
 	if invalid == nil || exit.IsOfRerun(result) {
 		return result
@@ -72,7 +73,8 @@ func WithInvalid(result, invalid error) error {
 	return exit.After(exit.Code(result), errors.Join(exit.WithoutCode(result), invalid))
 }
 
-// Unselected returns [evidence.Summary].Unselected. kept names the cases whose earlier results complete the summary.
+// Unselected returns the value for [evidence.Summary].Unselected: the number of built-in cases without a result in sum. kept names the cases that
+// count as selected because their results are taken from an earlier run.
 func Unselected(sum *evidence.Summary, kept ...string) int {
 	for i := range sum.Cases {
 		kept = append(kept, sum.Cases[i].Case)

@@ -19,8 +19,8 @@ func ParseShard(flag string) (campaign.Shard, error) {
 	return shard, exit.Prefixed("--shard", err)
 }
 
-// ID is the same for lists of the same cases, in any order. It leaves out the directory of an absolute path, because each job of a
-// pipeline may have its own.
+// ID returns a fingerprint of a list of cases that does not depend on their order. It ignores the directory of an absolute path, because each job of
+// a pipeline may have its own directory.
 func ID(list []*scenario.Case) string {
 	names := make([]string, len(list))
 	for i, c := range list {

@@ -39,7 +39,7 @@ func (f Flags) WorkTree(ctx context.Context) string {
 	return "."
 }
 
-// ChangeSince returns the diff from a commit to the target's work tree. It is empty if base is nil, or after a warning.
+// ChangeSince returns the diff from base to the target's work tree. The diff is empty if base is nil, or if git fails, in which case warn is called.
 func (f Flags) ChangeSince(ctx context.Context, base *linecov.Base, warn func(string)) string {
 	if base == nil {
 		return ""
@@ -51,7 +51,8 @@ func (f Flags) ChangeSince(ctx context.Context, base *linecov.Base, warn func(st
 	return diff
 }
 
-// Builds names the sides that were given as commands, unless their versions tell them apart. base may be nil.
+// Builds returns names for the two sides, made from their commands and commits, so that a report can tell two builds apart. The names are empty if
+// the versions of the sides already differ, in a control, and without a live reference. base is the reference's commit, and may be nil.
 func (f Flags) Builds(ctx context.Context, suite *gate.Suite, base *linecov.Base) evidence.Builds {
 	kind := suite.ReferenceKind()
 	if f.Control || !kind.IsLive() || kind == refkind.Trusted && !suite.Oracle.Identity().SameRelease(suite.Target.Identity()) {
@@ -60,7 +61,7 @@ func (f Flags) Builds(ctx context.Context, suite *gate.Suite, base *linecov.Base
 	return evidence.Builds{Reference: buildName(f.Oracle, base), Target: buildName(f.Target, checkoutOf(ctx, f.Target))}
 }
 
-// commandOf returns the words of a cmd: server, and nil for any other.
+// commandOf returns the words of the command in a spec such as "cmd:./my-server". It returns nil for any other kind of spec.
 func commandOf(spec string) []string {
 	parsed, _ := oracle.ParseSpec(spec) // the flags have been checked
 	if parsed.Kind != oracle.SpecCmd {
@@ -69,7 +70,8 @@ func commandOf(spec string) []string {
 	return parsed.Command
 }
 
-// buildName is the beginning of a server's command with its commit, which may be nil. It is empty if the server is no command.
+// buildName returns the first words of a server's command and the commit, as in "./my-server at 1a2b3c4d5". commit may be nil. The name is empty if
+// spec is not a cmd: spec.
 func buildName(spec string, commit *linecov.Base) string {
 	const maxWords = 3
 	words := commandOf(spec)
@@ -83,7 +85,8 @@ func buildName(spec string, commit *linecov.Base) string {
 	return name
 }
 
-// checkoutOf returns the commit of the checkout that holds a server's program. It is nil unless that is of the current project.
+// checkoutOf returns the commit of the checkout that holds a server's program. The result is nil unless that checkout is of the same project as the
+// current directory.
 func checkoutOf(ctx context.Context, spec string) *linecov.Base {
 	words := commandOf(spec)
 	if len(words) == 0 || !strings.Contains(words[0], "/") {
@@ -96,7 +99,8 @@ func checkoutOf(ctx context.Context, spec string) *linecov.Base {
 	return head
 }
 
-// referenceCommit is [checkoutOf] for the reference. One that lies in the current checkout was not built from it.
+// referenceCommit is [checkoutOf] for the reference. It returns nil if the reference's program lies in the current checkout, whose HEAD is the
+// target's commit, not the reference's.
 func referenceCommit(ctx context.Context, spec string) *linecov.Base {
 	commit := checkoutOf(ctx, spec)
 	if root, _ := linecov.Root(ctx, "."); commit == nil || commit.Root == root {
@@ -105,10 +109,12 @@ func referenceCommit(ctx context.Context, spec string) *linecov.Base {
 	return commit
 }
 
-// reportedCommit matches the field of INFO. A server that was built outside a checkout has only zeros there.
+// reportedCommit matches the commit in a field of INFO such as redis_git_sha1. It does not match the zeros that a server reports if it was built
+// outside a checkout.
 var reportedCommit = lazyre.New(`_git_sha1:(0*[1-9a-f][0-9a-f]*)`)
 
-// TargetCommit returns the commit that the target reports, or else that of the checkout which holds its program. It may be empty.
+// TargetCommit returns the commit that the target reports in INFO, or else the HEAD of the checkout that holds the target's program. It returns "" if
+// there is neither.
 func (f Flags) TargetCommit(ctx context.Context, target oracle.Driver) string {
 	if m := reportedCommit.FindStringSubmatch(serverInfo(ctx, target)); m != nil {
 		return m[1]
@@ -119,14 +125,14 @@ func (f Flags) TargetCommit(ctx context.Context, target oracle.Driver) string {
 	return ""
 }
 
-// serverInfo is empty if a server does not answer INFO. The fuzzers report that.
+// serverInfo starts a node, and returns its reply to INFO server. It returns "" on any error, and leaves it to the fuzzers to report a broken server.
 func serverInfo(ctx context.Context, d oracle.Driver) string {
 	const patience = 5 * time.Second
 	n, err := feature.Start(ctx, d, oracle.NodeSpec{Name: "probe"})
 	if err != nil {
 		return ""
 	}
-	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
+	defer func() { _ = n.Stop() }() // the driver's Close reports a node that is left over
 	conn, err := client.Dial(ctx, n.Addr(), patience)
 	if err != nil {
 		return ""

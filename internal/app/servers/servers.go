@@ -1,5 +1,5 @@
-// Package servers interprets the flags that name the two servers of a command: it opens them, finds the commits of their builds, and
-// isolates them from the network. It runs no case.
+// Package servers interprets the flags that name the two servers of a command: it opens the servers, finds the commits of their builds, and isolates
+// them from the network. It runs no case.
 package servers
 
 import (
@@ -24,13 +24,13 @@ type Flags struct {
 	Oracle, Target string
 	// Base is the git revision of the reference. It may be empty.
 	Base string
-	// Control makes a second instance of the reference the target.
+	// Control makes the target a second instance of the reference.
 	Control bool
 	// Pace is [sides.Options].Pace.
 	Pace int
 }
 
-// Check returns an error if a server that is named cannot be parsed.
+// Check returns an error if --oracle or --target cannot be parsed. An empty flag is allowed.
 func (f Flags) Check() error {
 	for flag, s := range map[string]string{"--oracle": f.Oracle, "--target": f.Target} {
 		if _, err := oracle.ParseSpec(s); err != nil && s != "" {
@@ -51,14 +51,14 @@ func (f Flags) Named() (oracleFlag, targetFlag string) {
 	return oracleFlag, targetFlag
 }
 
-// NamesReference reports whether the user has named a server as the reference. A recording is none, and the default leaves the choice to
+// NamesReference reports whether the user has named a server as the reference. A recording is not a server, and the default leaves the choice to
 // slotdiff.
 func (f Flags) NamesReference() bool {
 	spec, err := oracle.ParseSpec(f.Oracle)
 	return err != nil || spec.Kind != oracle.SpecAuto && spec.Kind != oracle.SpecRecorded && spec.Kind != oracle.SpecNone
 }
 
-// RefuseForSimulator returns an error if the user has named a server for a file that runs in the simulator, where it would be ignored.
+// RefuseForSimulator returns an error if the user has named a server for a file that runs in the simulator, which would ignore that server.
 func (f Flags) RefuseForSimulator(file string) error {
 	var name string
 	switch {
@@ -72,8 +72,8 @@ func (f Flags) RefuseForSimulator(file string) error {
 	return fmt.Errorf("%s runs in the simulator of the bundled node, and starts no server; remove %s", file, name)
 }
 
-// Sides returns the options that open the servers. Without a reference, the recording stands in, because the case of a finding has its
-// expected answers.
+// Sides returns the options that open the servers. With --oracle none, the recording stands in as the reference. That is enough to run a finding,
+// whose case contains the expected answers.
 func (f Flags) Sides(progress func(string)) sides.Options {
 	o := sides.Options{Oracle: f.Oracle, Target: f.Target, Control: f.Control, Pace: f.Pace, Progress: progress}
 	if o.Oracle == None {
@@ -105,7 +105,7 @@ func (f Flags) OpenForFuzzing(ctx context.Context, rules gate.Options, needsRefe
 	return suite, err
 }
 
-// closeWithoutReference closes sides that lack a live reference, and returns an error that says why they do.
+// closeWithoutReference closes sides that have no live reference, and returns an error that says why none could be started.
 func closeWithoutReference(opened *sides.Sides) error {
 	return errors.Join(errors.New("needs a live reference. "+strings.Join(opened.Why, "\n")), opened.Close())
 }

@@ -8,17 +8,17 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// This file reads which node a line of prose names for the commands after it.
+// This file parses captions. A caption is a line of prose, such as "On the replica:", that names the node for the commands after it.
 
-// caption is a line that speaks of a node.
+// caption is a line of prose that mentions a node.
 type caption struct {
 	// name is a role or a nickname, as "replica" or "node2", and addr is HOST:PORT. Either may be empty.
 	name, addr string
-	// sure is set if the line says that the commands are for that node, and isLabel if it says nothing else.
+	// sure is set if the line says that the next commands are for the node. isLabel is set if the line says nothing else, as in "Replica:".
 	sure, isLabel bool
 }
 
-// The roles, as the names of nodes begin with them.
+// The roles, spelled as they are in the names of nodes, such as "replica2".
 const (
 	roleMaster  = "master"
 	roleReplica = "replica"
@@ -27,31 +27,33 @@ const (
 const (
 	roleWord = `(?:master|primary|replica|slave)`
 	nodeWord = `(?:node|server|instance)`
-	// nodeMark stands for a node in a line whose grammar is checked.
+	// nodeMark replaces each mention of a node in a line, so that the patterns below can match the grammar around the mention.
 	nodeMark = "§"
 )
 
 var (
-	// nodeName captures a role with its qualifier and its number, the number of a node, or the word that sets a node apart.
+	// nodeName matches the name of a node: a role with an optional qualifier and number ("old master 2"), a numbered node ("node 2"), or a qualified
+	// node ("source node").
 	nodeName = lazyre.New(`(?i)\b(?:(?:(new|old|former|other|another|first|second|third) )?(` + roleWord + `)(?: ` + nodeWord + `)?(?:[ _#-]?(\d\d?|(?-i:[A-H])))?|` +
 		nodeWord + `[ _#-]?(\d\d?|(?-i:[A-H]))|(source|target|destination|new|other|another|first|second|third) ` + nodeWord + `)\b`)
-	// nodeAddress captures a host and its port, or a port that a word introduces.
+	// nodeAddress captures a host and its port ("127.0.0.1:7001"), or a port after a word that introduces it ("port 7001").
 	nodeAddress = lazyre.New(`(?i)(?:\b(?:port|` + nodeWord + `)[ :=_-]+|(\b[\w.-]+|\[[\da-f:]+\]):|:)(\d{4,5})\b`)
-	// barePort captures a number that stands where a node would, and counts nothing.
+	// barePort captures a port that stands alone where a node would, as in "on 7001:". A number that counts something, as in "to 5000 keys", does not
+	// match.
 	barePort = lazyre.New(`(?i)(^\W*|\b(?:on|to|at|from) |` + nodeMark + `\W*|\( ?)(\d{4,5})(\s*$|\s*[^\w\s.]|\.(?:\s|$)| (?:run|type|do|send|and|i|we)\b)`)
 	// onlyNode matches a line that has a node and nothing else, as "### On the replica (port 7001):".
 	onlyNode = lazyre.New(`(?i)^[\W\d_]*?(?:(?:then|now|next|and|back|meanwhile|finally|again|on|in|at|from|the|its|a|redis|valkey)\W+)*` + nodeMark +
 		`(?:[\W_]|\b(?:on|at|the|side|again|shell|terminal|console)\b)*$`)
-	// leadingNode matches a sentence that begins with the place of its commands.
+	// leadingNode matches a sentence that begins by saying where its commands run, as in "Then, on the replica, run".
 	leadingNode = lazyre.New(`(?i)^[\W\d_]*(?:(?:then|now|next|and|back|meanwhile|finally),? )*(?:on|at|from) (?:the |its |a )?` + nodeMark)
-	// orderedNode matches a sentence that sends the reader, or a command, to a node.
+	// orderedNode matches a sentence that sends the reader or a command to a node, as in "Run this on the replica" or "Connect to node 2".
 	orderedNode = lazyre.New(`(?i)\b(?:(?:run|ran|execut\w+|issu\w+|typed?|do|did|try|same|read|write|check|query)\b.* (?:on|against|from)|` +
 		`(?:connect\w*|send|sent|switch|go)\b.* ?\bto) (?:the |its |a )?` + nodeMark)
-	// decorated matches a line that is set off as a comment or a heading is.
+	// decorated matches a line that is marked like a comment or a heading: it begins with a sign such as "#", or ends with a colon.
 	decorated = lazyre.New(`^[#/\[(*=-]|:$`)
 )
 
-// parseCaption returns nil unless a line speaks of a node.
+// parseCaption returns nil unless text mentions a node. If text mentions several nodes, the caption has neither a name nor an address.
 func parseCaption(text string) *caption {
 	hasCommand := false
 	text = codeSpan.ReplaceAllStringFunc(text, func(span string) string {
@@ -59,7 +61,7 @@ func parseCaption(text string) *caption {
 			return span
 		}
 		hasCommand = true
-		return "" // its arguments may be other nodes
+		return "" // the command's arguments may name other nodes
 	})
 	var names, addrs []string
 	text = nodeAddress.ReplaceAllStringFunc(text, func(found string) string {
@@ -92,10 +94,10 @@ func parseCaption(text string) *caption {
 	return c
 }
 
-// sameNode matches a line in which a name and an address stand together, and so are of one node.
+// sameNode matches a line that mentions only one node: once, or by a name and an address that stand together, as in "replica (port 7001)".
 var sameNode = lazyre.New(`(?i)^[^` + nodeMark + `]*` + nodeMark + `(?:(?:\W|\b(?:on|at|the)\b)*` + nodeMark + `)?[^` + nodeMark + `]*$`)
 
-// nameOf returns one spelling for a match of nodeName.
+// nameOf returns the canonical spelling of a match of nodeName. For example, "Slave #2" becomes "replica2", and "old primary" becomes "old-master".
 func nameOf(m []string) string {
 	qualifier, role := strings.ToLower(m[1]+m[5]), strings.NewReplacer("primary", roleMaster, "slave", roleReplica).Replace(strings.ToLower(m[2]))
 	name := cmp.Or(role, "node") + strings.ToLower(m[3]+m[4])

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// This file finds what looks like a command or a directive in a line that was not read as one, so that no step is lost without a note.
+// This file finds what looks like a command or a directive in a line that was read as prose, so that no step is lost without a note.
 
 var (
 	// setOff captures text in backticks, in <code>, in bold or in double quotes.
@@ -16,9 +16,9 @@ var (
 	separator = lazyre.New(`:\**\s+|\s*\|\s*|\s(?:[-–—→]|[-=]>)\s|^(?:\(?\w{1,2}\)|\[[ xX]\]|•)\s+|</?(?:li|p|td|br)\s*/?>`)
 	// ordered captures the rest of a sentence such as "Then run SET k v on the master".
 	ordered = lazyre.New(`\b(?i:runs?|ran|running|sends?|sent|execut\w+|issu\w+|calls?|called|typed?|do|does|did|then) ([A-Z]{3,}\b.*)`)
-	// setting captures the name in "maxmemory 1gb", "--maxmemory=1gb" and "maxmemory: 1gb", and the rest.
+	// setting captures the name and the value in "maxmemory 1gb", "--maxmemory=1gb" and "maxmemory: 1gb".
 	setting = lazyre.New(`^(?:--)?([a-z][a-z0-9_-]*)(?:\s*[=:]\s*|\s+)(\S.*)$`)
-	// assigned captures a name to which a sentence gives a value.
+	// assigned captures a name to which a sentence gives a value, as in "set maxmemory to 1gb" or "with appendonly yes".
 	assigned = lazyre.New("(?i:set\\w* `?([a-z0-9-]+)`? to\\b)|([a-z0-9-]+)`?(?: (?:is )?set to\\b|\\s*=|:? `?(?:yes|no|\\d\\w*)\\b)|" +
 		"`([a-z0-9-]+)`(?::| is| to) |((?:[a-z0-9]+-)+[a-z0-9]+) [a-z]+-")
 	startsServer = lazyre.New(`\b(redis|valkey)-server\s+\S`)
@@ -50,7 +50,7 @@ func (r *textReader) noteLookalikes(l line, taken []string) (found bool) {
 	return found
 }
 
-// skip notes that a part of the current line is left out. The note quotes it, and so is not merged with those of other lines.
+// skip notes that a part of the current line is left out. The note quotes the part, and so is not merged with the notes of other lines.
 func (r *textReader) skip(part, why string) { r.Note(r.where(), "skipped: %s: %.60q", why, part) }
 
 // partsOf returns the parts of a line that may be a command or a directive.
@@ -97,7 +97,7 @@ func looksLikeDirective(text string) bool {
 
 func isDirective(name string) bool { return slices.Contains(knownDirectives(), name) }
 
-// isOrdinaryWord reports whether a sentence may have the name of a directive without meaning it, as in "on port 7000".
+// isOrdinaryWord reports whether the name of a directive is also common in prose, where it need not mean the directive, as in "on port 7000".
 func isOrdinaryWord(name string) bool {
 	return slices.Contains([]string{"port", "save", "bind", "dir", "user", "include", "replicaof", "slaveof"}, name)
 }

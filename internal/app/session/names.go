@@ -13,17 +13,17 @@ import (
 
 // naming is what the text has said about its nodes so far.
 type naming struct {
-	// caption is the latest, or nil once a prompt or a terminal has taken its place. captionAt is its index among the lines.
+	// caption is the latest caption. It is nil once a prompt or the name of a terminal has replaced it. captionAt is the index of its line.
 	caption   *caption
 	captionAt int
 	// followed is set once a command has gone to the caption's node.
 	followed bool
-	// addrs has the addresses that each name was given, in order, and firstName the first name of each address.
+	// addrs has the addresses that the text has given to each name, in order. firstName has the first name that was given to each address.
 	addrs     map[string][]string
 	firstName map[string]string
-	// firstUse has the place at which each name first stood for an address that was not known.
+	// firstUse has, for each name that was used before its address was known, the place in the input of the first such use.
 	firstUse map[string]string
-	// unclear has the captions that were not followed, although the next command shows no node.
+	// unclear has the captions that were too doubtful to follow, where the next command does not show its node either. Each may get a note.
 	unclear []unclearCaption
 	// changesRoles is set once a command or an instruction has asked for a failover.
 	changesRoles bool
@@ -38,7 +38,8 @@ func newNaming() naming {
 	return naming{addrs: map[string][]string{}, firstName: map[string]string{}, firstUse: map[string]string{}}
 }
 
-// readCaption follows a line of prose, and reports whether it says where the next commands go. namesTerminal says that it selects a terminal.
+// readCaption takes a line of prose as a possible caption, and reports whether the line says for sure where the next commands go. namesTerminal is
+// set if the line selects a terminal, as in "Terminal 2:".
 func (r *textReader) readCaption(l line, namesTerminal bool) bool {
 	c := parseCaption(l.text)
 	if c != nil && namesTerminal && c.name+c.addr != "" {
@@ -60,8 +61,8 @@ func (r *textReader) readCaption(l line, namesTerminal bool) bool {
 
 func (r *textReader) setCaption(c *caption) { r.caption, r.captionAt, r.followed = c, r.at, false }
 
-// nodeOf returns the address or the name of the node that gets the command on the current line, or "" if the text has named none for it. own is what
-// the line itself shows, and may be empty.
+// nodeOf returns the address or the name of the node that gets the command on the current line, or "" if the text names no node for that command. own
+// is the node that the line itself shows, such as in a prompt, and may be empty.
 func (r *textReader) nodeOf(own string) string {
 	c, where := r.caption, r.lines[r.captionAt].where()
 	isNew := c != nil && !r.followed
@@ -98,7 +99,7 @@ func (r *textReader) passedBlock() bool {
 	})
 }
 
-// bind gives a name an address. name may be empty.
+// bind records that the node called name has the address addr. It does nothing if name is empty.
 func (r *textReader) bind(where, name, addr string) {
 	if name == "" {
 		return
@@ -118,7 +119,7 @@ func (r *textReader) rolesMayHaveChanged() bool {
 	return r.Hinted[HintFailOver] != "" || r.changesRoles
 }
 
-// lookUp returns the latest address of a name. Anything else is returned as it is.
+// lookUp returns the latest address of a name. An address, or a name without a known address, is returned unchanged.
 func (r *textReader) lookUp(where, name string) string {
 	if name == "" || hostAndPort.MatchString(name) {
 		return name
@@ -139,7 +140,8 @@ func (r *textReader) noteGuess(where, name string) {
 	r.Note(where, "the report does not say which node %.40q is, so its commands may go to the wrong one; put \"HOST:PORT>\" before them", name)
 }
 
-// resolveNames replaces the names that were used without an address, and fills in [Session.Replicas]. A name stays if it may be a node of its own.
+// resolveNames replaces the names that were used without an address, and fills in [Session.Replicas]. A name is kept if it may stand for a node that
+// the text gives no address for.
 func (r *textReader) resolveNames() {
 	resolved := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(r.firstUse)) {
@@ -167,7 +169,8 @@ func (r *textReader) resolveNames() {
 	}
 }
 
-// noteUnclearCaptions leaves out a caption before the first command if the input has only one node, which must be the one that it means.
+// noteUnclearCaptions adds a note for each caption that was not followed. A caption before the first command gets no note if the input has only one
+// node, because the caption can only mean that node.
 func (r *textReader) noteUnclearCaptions() {
 	hasOneNode := r.firstListing() == nil && !slices.ContainsFunc(r.Actions, func(a *Action) bool { return a.Addr != r.Actions[0].Addr })
 	for _, c := range r.unclear {
@@ -177,8 +180,8 @@ func (r *textReader) noteUnclearCaptions() {
 	}
 }
 
-// candidatesFor returns the addresses that a name may stand for, the most likely first, and whether that choice is certain. An empty address is the
-// node of the commands for which the text names none.
+// candidatesFor returns the addresses that a name may stand for, the most likely first, and whether that choice is certain. An empty address stands
+// for the default node, which gets the commands for which the text names no node.
 func (r *textReader) candidatesFor(name string) (addrs []string, sure bool) {
 	if addrs := r.addrs[name]; addrs != nil {
 		return addrs, true
@@ -207,7 +210,7 @@ func (r *textReader) candidatesFor(name string) (addrs []string, sure bool) {
 	if name == roleMaster && len(addrs) == 1 {
 		return addrs, false
 	}
-	// Commands without a node are usually those of the master, so they do not make the replica doubtful.
+	// Commands for which the text names no node usually go to the master, so they raise no doubt that "replica" is another node.
 	return nil, addrs == nil || name == roleReplica && slices.Equal(addrs, []string{""})
 }
 

@@ -9,12 +9,12 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
 
-// changedLines gives the changed lines of an ordinary build breakpoints. Its zero value does nothing.
+// changedLines puts breakpoints on the changed lines of a build without coverage counters. The zero value does nothing.
 type changedLines struct {
 	base  *linecov.Base
 	set   *breakpoints.Set
 	armed *linecov.Armed
-	// whyNot says why they have none. That alone fails no run.
+	// whyNot says why the lines have no breakpoints. That alone does not fail a run.
 	whyNot error
 }
 
@@ -28,7 +28,7 @@ func (c *changedLines) begin(ctx context.Context, base *linecov.Base, dir *rundi
 	return breakpoints.With(ctx, c.set)
 }
 
-// arm is called once the target is open.
+// arm sets the breakpoints. It must be called after the target is open, because only then is the target's program known.
 func (c *changedLines) arm(ctx context.Context) {
 	if c.set == nil {
 		return
@@ -38,7 +38,7 @@ func (c *changedLines) arm(ctx context.Context) {
 	}
 }
 
-// drop takes its place for a target that has counters.
+// drop is called instead of arm for a target that has coverage counters, and so needs no breakpoints.
 func (c *changedLines) drop() {
 	if c.set != nil {
 		c.set.Off()
@@ -46,7 +46,7 @@ func (c *changedLines) drop() {
 	*c = changedLines{}
 }
 
-// coverage is nil if the run has not wanted breakpoints.
+// coverage returns which changed lines have run, or why that is unknown. It returns nil if the run has not asked for breakpoints.
 func (c *changedLines) coverage() *evidence.Coverage {
 	switch {
 	case c.whyNot != nil:

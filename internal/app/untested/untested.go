@@ -46,12 +46,12 @@ func (o Options) flag() string {
 	return "--coverage"
 }
 
-// Search follows one run, from before its target is opened until that is closed.
+// Search collects what one run leaves untested. It lasts from before the target is opened until after the target is closed.
 type Search struct {
 	Options
 	dir   *rundir.Dir     // nil if nothing is measured
 	base  *linecov.Base   // nil without --changed-since
-	store *counters.Store // nil without coverage, and once the target has turned out to have no counters
+	store *counters.Store // nil without coverage, or if the target has no counters
 	lines changedLines
 }
 
@@ -104,7 +104,8 @@ func (u *Search) Breakpoints() *breakpoints.Set { return u.lines.set }
 // HasCounters reports whether the coverage of the cases is measured.
 func (u *Search) HasCounters() bool { return u.store != nil }
 
-// Check fails before the first case if the target cannot be measured. Opening the target has run some servers.
+// Check is called before the first case, and returns an error if the target's coverage cannot be measured. It inspects the servers that ran while the
+// target was opened, and arms the breakpoints if they take the place of counters.
 func (u *Search) Check(ctx context.Context, target oracle.Driver) error {
 	if u.store == nil {
 		u.lines.arm(ctx)
@@ -181,7 +182,8 @@ func (u *Search) measure(ctx context.Context, dir *evidence.Run, c *evidence.Cov
 // ErrUnreached is in the error of [Search.Demand] if the run fails [Options].FailUnreached.
 var ErrUnreached = errors.New("--fail-unreached: the target accepted no input")
 
-// Demand applies --fail-unreached to what [Search.Find] has found, unless the run was stopped.
+// Demand applies --fail-unreached to the result of [Search.Find]. It returns an error if no case has reached a new command or directive, unless the
+// run was stopped.
 func (u *Search) Demand(found *evidence.Untested, out gate.Outcome) error {
 	if !u.FailUnreached || found == nil || out.NotRun != nil {
 		return nil

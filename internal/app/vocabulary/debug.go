@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
-// No table lists the subcommands of DEBUG, so they come from its help.
+// COMMAND does not list the subcommands of DEBUG, so their names come from DEBUG HELP, and their calls from debug.txt.
 
 //go:embed debug.txt
 var debugText string
@@ -25,11 +25,12 @@ func debugNamesOf(do session) (names []string) {
 	return names
 }
 
-// debugRows returns the rows for the subcommands that either build lists. Those that debug.txt lacks are held.
+// debugRows returns the rows for the subcommands that either build lists. A subcommand that debug.txt lacks is held back, because it might harm the
+// server.
 func debugRows(both [2]tables) (rows []*matrix.Row) {
 	known, err := matrix.ParseRows(debugText)
 	if err != nil {
-		panic("vocabulary: debug.txt: " + err.Error()) // it is embedded
+		panic("vocabulary: debug.txt: " + err.Error()) // the file is embedded, so this is our bug
 	}
 	names := slices.Concat(both[0].debugNames, both[1].debugNames)
 	slices.Sort(names)

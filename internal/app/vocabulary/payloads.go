@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// This file asks a server for the payloads of small values, and makes the rows that restore damaged copies of them.
+// This file asks a server for the DUMP payloads of small values, and makes the rows that RESTORE damaged copies of those payloads.
 
 //go:embed samples.txt
 var samplesText string
@@ -50,17 +50,18 @@ func (s sample) settings() (steps string) {
 	return steps
 }
 
-// standalone is a node that takes keys at once. One in cluster mode waits two seconds first.
+// standalone is a node that accepts keys as soon as it has started. A node in cluster mode would wait two seconds first.
 var standalone = oracle.NodeSpec{Name: "probe", Shared: true, Directives: [][2]string{{"cluster-enabled", "no"}}}
 
-// payloadsOf returns a server's payload of each sample by name. It leaves out the samples of which the server refuses a command on the key.
+// payloadsOf returns a server's DUMP payload of each sample, by the sample's name. It leaves out a sample if the server refuses one of the commands
+// that build the sample's value.
 func payloadsOf(ctx context.Context, d oracle.Driver) map[string]payload.Payload {
 	ctx = register.Probing(ctx, "the probe of payloads", func(ctx context.Context, d oracle.Driver) { payloadsOf(ctx, d) })
 	n, err := d.Start(ctx, standalone)
 	if err != nil {
 		return nil // the other build may have them
 	}
-	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
+	defer func() { _ = n.Stop() }() // the driver's Close reports a node that is left over
 	do, found := sessionOf(ctx, n), map[string]payload.Payload{}
 	for _, s := range samples() {
 		replies := do(slices.Concat([][]string{{"DEL", matrix.Key}}, s.commands, [][]string{{"DUMP", matrix.Key}})...)
@@ -84,7 +85,8 @@ func (s sample) isRefused(replies []resp.Value) bool {
 // fixedTime, in milliseconds, replaces the times at which a sample was made.
 const fixedTime = 1_700_000_000_000
 
-// steady takes the clock and the order of hash tables out of the body of a sample, so that each run sends the same payloads.
+// steady removes from the body of a sample's payload what depends on the clock or on the order of a hash table, so that each run sends the same
+// payloads.
 func steady(body string, now time.Time) string {
 	if first, second := strings.Index(body, "m1"), strings.Index(body, "m2"); 0 <= second && second < first {
 		body = strings.NewReplacer("m1", "m2", "m2", "m1").Replace(body)
@@ -98,8 +100,9 @@ func steady(body string, now time.Time) string {
 	return string(b)
 }
 
-// rows returns the rows of a sample for a server that checks payloads, and for one that does not. Each payload of the builds has one in
-// both lists, whose first call restores it as it is. They all get the older RDB version, which both builds accept.
+// rows returns the rows of a sample: checked for a server that validates payloads, and unchecked for a server that does not. Each distinct payload of
+// the two builds has a row in both lists. A row's first call restores the intact payload, and its other calls restore damaged copies. All payloads
+// get the older of the builds' RDB versions, which both accept.
 func (s sample) rows(both [2]tables) (checked, unchecked []*matrix.Row) {
 	var bodies []string
 	var versions []uint16

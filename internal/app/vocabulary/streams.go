@@ -7,11 +7,11 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Learner is the engine of fuzz commands.
+// Learner is implemented by the engine of fuzz commands, which can add a server's commands to those that it generates.
 type Learner interface{ Learn(reference calls.Catalog) }
 
-// AddToStreams gives an engine the commands that the reference lists, if it lists any. The target is not asked, because what it says must not
-// reduce what is compared.
+// AddToStreams gives an engine the commands that the reference lists, if it lists any. The target is not asked, because the target's answers must
+// never reduce what is compared.
 func AddToStreams(ctx context.Context, e Learner, reference oracle.Driver) {
 	if t := ask(ctx, reference, withCatalog); t.commands.err == nil {
 		e.Learn(t.catalog)

@@ -12,9 +12,10 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// withoutFatal is [matrix.HoldFatal] with a trial on the reference. The target has no say in what is held back.
+// withoutFatal holds back the calls of a sheet that crash or hang the reference: it is [matrix.HoldFatal] with a trial on the reference. The target
+// has no say in what is held back.
 func withoutFatal(ctx context.Context, reference oracle.Driver, sheet *scenario.Case) (*scenario.Case, error) {
-	t := &trial{ctx: ctx, driver: register.Unwatched(reference)} // its crashes are what the trial is for
+	t := &trial{ctx: ctx, driver: register.Unwatched(reference)} // crashes are expected here, and are no failures of the run
 	defer t.stop()
 	return matrix.HoldFatal(sheet, t)
 }
@@ -22,7 +23,8 @@ func withoutFatal(ctx context.Context, reference oracle.Driver, sheet *scenario.
 const (
 	// trialTimeout is far below the limit of a step, so that a call which passes the trial is not taken for a hang later.
 	trialTimeout = time.Second
-	// maxFatal ends the trial of a reference that fails on nearly everything. The judge then rules on the remaining calls.
+	// maxFatal is the number of fatal calls after which the trial gives up on a reference that fails on nearly everything. The remaining calls are
+	// sent untried, and the judge rules on them.
 	maxFatal = 200
 )
 
@@ -78,7 +80,7 @@ func (t *trial) start() error {
 func (t *trial) stop() {
 	if t.node != nil {
 		t.conn.Close()
-		_ = t.node.Stop() // the driver's Close reports what is left
+		_ = t.node.Stop() // the driver's Close reports a node that is left over
 	}
 	t.node, t.conn = nil, nil
 }

@@ -18,7 +18,7 @@ import (
 //go:embed wrong.txt
 var wrongText string
 
-// wrongFormat is the first format of baselines that has them.
+// wrongFormat is the first format of baselines that knows the sheets of wrong.txt.
 const wrongFormat = 9
 
 // addWrongKinds adds the rows of each kind that wrong.txt names.
@@ -66,8 +66,8 @@ func wrongVariants(family string, both [2]tables, kinds map[string][]*matrix.Row
 	return out, true
 }
 
-// countRows returns a row of wrong counts for each command that has a count in either build. The plain ones leave the situation as it
-// is, and the others may change it.
+// countRows returns a row of calls with wrong counts for each command that takes a count, such as numkeys, in either build. The plain rows leave the
+// node's situation as it is, and the other rows may change it.
 func countRows(both [2]tables) (plain, others []*matrix.Row) {
 	for _, name := range namesOf(both) {
 		var row *matrix.Row
@@ -96,8 +96,8 @@ func countRows(both [2]tables) (plain, others []*matrix.Row) {
 	return plain, others
 }
 
-// ExtendForTwoBuilds is [Extend], and prepares the wrong inputs. The recorded sheets gain the wrong counts, because a node reads a count of
-// keys to route a call in any situation. The sheets of payloads hold back those that the reference does not survive.
+// ExtendForTwoBuilds is [Extend], and also prepares the malformed inputs. The recorded sheets gain the rows with wrong counts, because a node reads
+// the count of keys to route a call, whatever its situation. The sheets of payloads hold back the payloads that the reference does not survive.
 func ExtendForTwoBuilds(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case {
 	cases = Extend(ctx, reference, target, cases)
 	if !startsBoth([2]oracle.Driver{reference, target}) {
@@ -107,7 +107,7 @@ func ExtendForTwoBuilds(ctx context.Context, reference, target oracle.Driver, ca
 	if slices.ContainsFunc(cases, endsInRow) {
 		counts, _ = countRows([2]tables{ask(ctx, reference, withCatalog), ask(ctx, target, withCatalog)})
 	}
-	prepared := slices.Clone(cases) // a trial does not begin once ctx has ended
+	prepared := slices.Clone(cases) // a case stays as it is if ctx ends before its trial
 	parallel.Repeat(ctx, len(cases), runtime.GOMAXPROCS(0), func(i int) bool {
 		switch c := cases[i]; {
 		case matrix.HasUnsafe(c):

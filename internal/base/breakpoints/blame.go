@@ -7,12 +7,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
-// pairsOfRuns is how often a failure must show with breakpoints, and stay away without them. One that is in fact random passes for theirs in at
-// most one trial of a thousand. One that the breakpoints cause only now and then is not recognized.
+// pairsOfRuns is how often a failure must show with breakpoints, and not show without them, before the breakpoints are blamed. A failure that is in
+// fact random is blamed on them in at most one trial of a thousand. A failure that the breakpoints cause only now and then is not recognized.
 const pairsOfRuns = 5
 
-// Cause reports whether a failure of the target shows only with breakpoints. If so, later servers get none. shows repeats the input on new
-// servers, which it starts in the given context, and reports whether the failure came again. s may be nil.
+// Cause reports whether a failure of the target shows only with breakpoints. If so, later servers get no breakpoints. shows must repeat the input on
+// new servers that it starts in the given context. It reports whether the failure came again. s may be nil.
 func (s *Set) Cause(ctx context.Context, failure string, shows func(context.Context) bool) bool {
 	if s == nil || s.lines == nil {
 		return false
@@ -35,7 +35,8 @@ func (s *Set) Cause(ctx context.Context, failure string, shows func(context.Cont
 	return true
 }
 
-// showsWithAll calls shows with the breakpoints that earlier servers have used up too, even if the set is off.
+// showsWithAll calls shows with a fresh copy of every breakpoint, including those that earlier servers have hit and so removed. It does so even if
+// the set is off.
 func (s *Set) showsWithAll(ctx context.Context, shows func(context.Context) bool) bool {
 	all := make([]int, len(s.lines))
 	for i := range all {

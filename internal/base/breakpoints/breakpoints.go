@@ -1,7 +1,8 @@
-// Package breakpoints finds out which addresses an ordinary build of a server executes. A preloaded library gives each a breakpoint that removes
-// itself. Choosing the addresses is left to internal/app/linecov.
+// Package breakpoints finds out which addresses an ordinary build of a server executes. A preloaded library puts a breakpoint on each address, and
+// the breakpoint removes itself when it is hit. Choosing the addresses is left to internal/app/linecov.
 //
-// The first servers only show which programs they consist of, and whether a breakpoint works in them. Those that start after [Set.Arm] have the breakpoints.
+// The servers that start before [Set.Arm] only report which programs they consist of, and whether a test breakpoint works in them. The servers that
+// start afterward have the breakpoints.
 package breakpoints
 
 import (
@@ -28,16 +29,18 @@ var source string
 // Set has the breakpoints of one build. It is safe for concurrent use.
 type Set struct {
 	dir string
-	// off is shared with the result of [Set.Inert], which has inert set.
+	// off is set once servers are to start without the library. A set shares off with its copy from [Set.Inert]. inert is set only in that copy.
 	off   *atomic.Bool
 	inert bool
-	// head and lines do not change after [Set.Arm]. original has the first byte at each of their addresses that is code.
+	// head, lines and original do not change after [Set.Arm]. original has, for each address of lines that lies in code, the byte that the breakpoint
+	// replaces.
 	head     head
 	lines    []Line
 	original map[uint64]uint8
 	// watches numbers the tables of [Set.Watch].
 	watches atomic.Uint32
-	// trials has the tables of [Set.Cause], and caused the failures that it has put down to the breakpoints. harm describes the first.
+	// trials has the paths of the tables that [Set.Cause] has used. caused has the failures that Cause has blamed on the breakpoints, and harm
+	// describes the first of those failures.
 	trials, caused sync.Map
 	harm           atomic.Pointer[error]
 
@@ -49,9 +52,9 @@ type Set struct {
 
 // Line is a line of source code.
 type Line struct {
-	// Addresses are the beginnings of instructions. One that is outside the program's code is never hit.
+	// Addresses are the beginnings of instructions. An address outside the program's code is never hit.
 	Addresses []uint64
-	// LeadsTo is nil for a changed line. For the first line of a function, it has the indexes of the function's changed lines.
+	// LeadsTo is nil for a changed line. For the first line of a function, it has the indexes in [Set.Lines] of the function's changed lines.
 	LeadsTo []int
 }
 
@@ -91,7 +94,7 @@ func (s *Set) Inert() *Set {
 
 func (s *Set) library() string { return filepath.Join(s.dir, "breakpoint.so") }
 
-// With returns a context in which drivers give their servers the breakpoints of s. If s is nil, they give them none.
+// With returns a context in which drivers give their servers the breakpoints of s. If s is nil, the servers get no breakpoints.
 func With(ctx context.Context, s *Set) context.Context {
 	return runenv.With(ctx, func(env *runenv.Env) {
 		env.Breakpoints = nil // an interface that holds a nil pointer is not nil
@@ -107,7 +110,8 @@ func In(ctx context.Context) *Set {
 	return s
 }
 
-// Env returns the environment of a server, given its usual one. If ctx comes from [Set.Watch], the server reports to that watch. s may be nil.
+// Env returns usual, the environment of a server, with the variables added that preload the library. If ctx comes from [Set.Watch], the server
+// reports to that watch. s may be nil.
 func (s *Set) Env(ctx context.Context, usual []string) []string {
 	if s == nil {
 		return usual
@@ -142,7 +146,7 @@ func (s *Set) Off() { s.off.Store(true) }
 // code matches a line of /proc/self/maps that has a file's code.
 var code = lazyre.New(`(?m)^\S+ r.xp \S+ \S+ \d+ +(/.*)$`)
 
-// Programs returns the executables and libraries that the servers so far have started with, those of their wrappers too.
+// Programs returns the paths of the executables and libraries that the servers so far have loaded at their start, including the programs of wrappers.
 func (s *Set) Programs() (paths []string) {
 	for _, text := range s.mappings() {
 		for _, m := range code.FindAllStringSubmatch(text, -1) {
@@ -155,14 +159,14 @@ func (s *Set) Programs() (paths []string) {
 // trialFailed is the line that preload/breakpoint.c adds to the mappings of a process in which a breakpoint does not work.
 const trialFailed = "the trial has failed\n"
 
-// hasFailedTrial reports whether a breakpoint has not worked in a process with a program.
+// hasFailedTrial reports whether the test breakpoint has failed in any process that had loaded program.
 func (s *Set) hasFailedTrial(program string) bool {
 	return slices.ContainsFunc(s.mappings(), func(text string) bool {
 		return strings.Contains(text, trialFailed) && strings.Contains(text, " "+program+"\n")
 	})
 }
 
-// mappings returns what each process so far has left.
+// mappings returns the copy of /proc/self/maps that the library has saved for each process so far.
 func (s *Set) mappings() (texts []string) {
 	entries, _ := os.ReadDir(s.dir) // what cannot be read names no program
 	for _, e := range entries {

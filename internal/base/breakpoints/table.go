@@ -12,7 +12,8 @@ import (
 	"slices"
 )
 
-// A table is a file that servers map. Its hits can be read at any time, also between two steps of a running server.
+// A table is a file with breakpoints, which servers map into memory and in which they mark their hits. slotdiff can therefore read the hits at any
+// time, even between two steps of a running server.
 
 // head and breakpoint have the layout that preload/breakpoint.c reads.
 type (
@@ -33,13 +34,14 @@ const trapByte = 0xcc
 // emptyTable is the number of an empty file, with which the library does nothing.
 const emptyTable = math.MaxUint32
 
-// table returns the file of a watch, or with zero that of all other servers. All names have one length, because the size of the environment
-// moves a server's stack.
+// table returns the path of a watch's table. Unwatched servers share table 0. All paths have the same length, because a path goes into a server's
+// environment, whose size moves the server's stack.
 func (s *Set) table(number uint32) string {
 	return filepath.Join(s.dir, fmt.Sprintf("table-%08x", number))
 }
 
-// ErrTrial is the error of [Set.Arm] for a program that could have breakpoints if it ran in another way.
+// ErrTrial is the error of [Set.Arm] if the test breakpoint has failed in the program. The same program could have breakpoints if it ran in another
+// way.
 var ErrTrial = errors.New("a trial breakpoint does not work in the target, as under Valgrind or in a sandbox")
 
 // Arm gives later servers breakpoints on some lines of a program.
@@ -65,7 +67,7 @@ func (s *Set) Arm(program string, lines []Line) error {
 	s.head, s.lines, s.original = h, lines, map[uint64]uint8{}
 	for _, line := range lines {
 		for _, address := range line.Addresses {
-			if original, isCode := byteAt(f, address); isCode && original != trapByte { // the program's own would trap forever
+			if original, isCode := byteAt(f, address); isCode && original != trapByte { // the program's own trap would fire forever
 				s.original[address] = original
 			}
 		}
@@ -94,7 +96,7 @@ func (s *Set) encode(addresses []uint64) []byte {
 	}
 	h := s.head
 	h.Breakpoints = uint32(len(list))
-	data, _ := binary.Append(nil, binary.LittleEndian, h) // both have a fixed size
+	data, _ := binary.Append(nil, binary.LittleEndian, h) // both values have a fixed size
 	data, _ = binary.Append(data, binary.LittleEndian, list)
 	return data
 }
@@ -137,7 +139,7 @@ func readTable(path string) (steps map[uint64]int, servers int, _ error) {
 		return nil, 0, fmt.Errorf("%s: %w", path, err)
 	}
 	list := make([]breakpoint, (len(data)-size)/binary.Size(breakpoint{}))
-	_, _ = binary.Decode(data[size:], binary.LittleEndian, list) // there is data for all of them
+	_, _ = binary.Decode(data[size:], binary.LittleEndian, list) // list is sized to fit the data
 	steps = map[uint64]int{}
 	for _, p := range list {
 		if p.Hit != 0 {

@@ -10,7 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
-// Watch finds out which lines the servers of one run execute, and during which of the run's steps. Its hits also count for its set.
+// Watch finds out which lines the servers of one run execute, and during which of the run's steps. A watch's hits also count for the set that it
+// belongs to.
 type Watch struct {
 	set   *Set
 	lines []int
@@ -18,10 +19,11 @@ type Watch struct {
 	err   error
 }
 
-// Aimed is a campaign's remark on an episode that was drawn from the hits of earlier ones.
+// Aimed is a campaign's remark on an episode that was generated from the breakpoint hits of earlier episodes, in order to reach a changed line.
 const Aimed = "the trace was aimed at a changed line"
 
-// Watch returns the context in which to start the servers. lines are indexes of [Set.Lines]. Those servers have no breakpoints on other lines.
+// Watch returns the context in which to start the servers that are to be watched. They get breakpoints only on lines, which are indexes into
+// [Set.Lines].
 func (s *Set) Watch(ctx context.Context, lines []int) (context.Context, *Watch, error) {
 	var addresses []uint64
 	for _, i := range lines {
@@ -38,7 +40,7 @@ func (s *Set) Watch(ctx context.Context, lines []int) (context.Context, *Watch, 
 	return runenv.With(ctx, func(env *runenv.Env) { env.BreakpointTable = file.Name() }), w, nil
 }
 
-// At says which step begins. Before the first call, the step is zero. w may be nil.
+// At notes that a step begins, so that later hits are attributed to that step. Before the first call, the step is zero. w may be nil.
 func (w *Watch) At(step int) {
 	if w != nil && w.err == nil {
 		_, w.err = w.file.WriteAt(binary.LittleEndian.AppendUint32(nil, uint32(step)), int64(unsafe.Offsetof(head{}.Step)))

@@ -7,12 +7,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
-// This file has the types of package sync for code that runs on either clock.
+// This file has counterparts of the types in package sync, for code that runs in either real or virtual time.
 
-// Group is a [sync.WaitGroup]. All its tasks must have one clock.
+// Group is a [sync.WaitGroup] that also works in virtual time. All its tasks must use the same clock.
 type Group struct {
 	real sync.WaitGroup
-	// virtual is nil until a task starts in virtual time, and running counts those tasks.
+	// virtual is nil until a task starts in virtual time, and running counts the unfinished tasks in virtual time.
 	virtual runenv.Clock
 	running int
 }
@@ -32,7 +32,7 @@ func (g *Group) Go(ctx context.Context, f func()) {
 	})
 }
 
-// Wait waits for all that were started.
+// Wait waits until every task that Go has started has returned.
 func (g *Group) Wait() {
 	g.real.Wait()
 	for g.running > 0 {
@@ -40,7 +40,7 @@ func (g *Group) Wait() {
 	}
 }
 
-// Mutex is a [sync.Mutex] that may be held while waiting. In virtual time, a task that blocked on a plain one would stop all others.
+// Mutex is a [sync.Mutex] that may be held while waiting. In virtual time, a task that blocked on a plain sync.Mutex would stop all other tasks.
 type Mutex struct{ real sync.Mutex }
 
 // Lock waits on the clock of ctx until the mutex is free.

@@ -1,7 +1,7 @@
 // Package ownbug ends a command that has hit a bug of slotdiff itself. Go would exit with 2, which to a CI job means "inconclusive".
 //
-// The goroutines that run cases and episodes defer [Recover], which stops the command as an interruption does, so that it writes its results.
-// [Supervise] covers all other goroutines, and the errors of the runtime that nothing can recover. The supervisor then writes the results
+// The goroutines that run cases and episodes defer [Recover], which stops the command as an interruption does, so that the command writes its
+// results. [Supervise] covers all other goroutines, and the errors of the runtime that nothing can recover. The supervisor then writes the results
 // from the records of [Keep].
 package ownbug
 
@@ -15,7 +15,7 @@ import (
 // Notice is what the user is told.
 const Notice = "this is a bug in slotdiff, not in your server; please report it with the stack above. The results so far are kept"
 
-// Panic is a recovered panic. A goroutine may panic with it again, to pass on the stack of another.
+// Panic is a recovered panic. A goroutine may panic with it again, to pass on the stack of another goroutine.
 type Panic struct {
 	Value any
 	Stack string
@@ -24,7 +24,7 @@ type Panic struct {
 // Error has the form in which Go prints a panic.
 func (p *Panic) Error() string { return fmt.Sprintf("panic: %v\n\n%s", p.Value, p.Stack) }
 
-// watcher is the command that is running. It is nil in a program that uses slotdiff as a library.
+// watcher cancels the command that is running. It is nil in a program that uses slotdiff as a library.
 var watcher atomic.Pointer[context.CancelCauseFunc]
 
 // Watch returns a context that ends with the first [Panic] as its cause. A program calls it once.
@@ -34,13 +34,14 @@ func Watch(parent context.Context) context.Context {
 	return ctx
 }
 
-// first is kept apart from the context's cause, because a panic may come after an interruption.
+// first is the first panic. It is stored apart from the context's cause, because an interruption may have ended the context before the panic.
 var first atomic.Pointer[Panic]
 
-// First returns the panic that has stopped the command, or nil. Later ones are usually its effects.
+// First returns the panic that has stopped the command, or nil. Later panics are usually effects of the first.
 func First() *Panic { return first.Load() }
 
-// Recover must be deferred directly. It lets the panic go on if nothing watches.
+// Recover catches a panic, and cancels the context of [Watch] with it. It must be deferred directly, as in "defer ownbug.Recover()". If the program
+// has not called Watch, the panic goes on.
 func Recover() {
 	cancel := watcher.Load()
 	if cancel == nil {

@@ -14,16 +14,16 @@ import (
 	"syscall"
 )
 
-// variable gives the worker the descriptor of a socket to its supervisor. The socket carries the records of [Keep], and the runtime
-// copies its crash report to it.
+// variable is the environment variable that gives the worker the descriptor of a socket to its supervisor. The socket carries the records of [Keep],
+// and a copy of the Go runtime's crash report.
 const variable = "SLOTDIFF_SUPERVISOR"
 
 // Ending says how the worker has ended.
 type Ending struct {
 	Code int
-	// Crashed is set if the Go runtime has ended it, and has printed why.
+	// Crashed is set if the Go runtime has ended the worker, and has printed why.
 	Crashed bool
-	// Kept has the records that it has given to [Keep], in order.
+	// Kept has the records that the worker has given to [Keep], in order.
 	Kept [][]byte
 }
 
@@ -33,7 +33,7 @@ const recordMark = "\x1e"
 // supervisor is the worker's end of the socket. It is nil in any other process.
 var supervisor atomic.Pointer[os.File]
 
-// Keep hands a record to the supervisor as JSON, so that it outlives a crash of this process. Without a supervisor, it does nothing.
+// Keep hands a record to the supervisor as JSON, so that the record outlives a crash of this process. Without a supervisor, Keep does nothing.
 func Keep(record any) {
 	link := supervisor.Load()
 	if link == nil {
@@ -56,8 +56,9 @@ func split(received []byte) (records [][]byte, report []byte) {
 	return records, report
 }
 
-// Supervise runs this program again as a worker, forwards the signals to it, and returns its ending. A signal that kills the worker kills
-// this process too. Supervise returns nil in the worker, and if none can be started; the caller then does the work.
+// Supervise runs this program again as a worker process, forwards the signals to the worker, and returns how the worker has ended. A signal that
+// kills the worker kills this process too. Supervise returns nil in the worker itself, and if no worker can be started; the caller then does the
+// work.
 func Supervise(signals ...os.Signal) *Ending {
 	if fd, err := strconv.Atoi(os.Getenv(variable)); err == nil {
 		work(fd)
@@ -73,23 +74,23 @@ func Supervise(signals ...os.Signal) *Ending {
 	defer link.Close()
 	go func() {
 		for s := range received {
-			_ = worker.Process.Signal(s) // it may have ended
+			_ = worker.Process.Signal(s) // the worker may have ended
 		}
 	}()
 	sent, _ := io.ReadAll(link) // EOF comes when the worker exits
-	_ = worker.Wait()           // its state says more than the error
+	_ = worker.Wait()           // ProcessState says more than the error
 	if status, _ := worker.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
 		signal.Reset(status.Signal())
 		_ = syscall.Kill(os.Getpid(), status.Signal())
 		return &Ending{Code: 128 + int(status.Signal())} // as a shell reports it, in case the signal is late or ignored
 	}
 	kept, report := split(sent)
-	// SIGQUIT asks Go for the stacks of all goroutines.
+	// A report that begins with SIGQUIT is no crash: the user has asked Go for the stacks of all goroutines.
 	return &Ending{Code: worker.ProcessState.ExitCode(), Crashed: len(report) > 0 && !bytes.HasPrefix(report, []byte("SIGQUIT")), Kept: kept}
 }
 
-// start starts the worker. It inherits its socket under the same number, so that it also keeps the descriptors which arguments such as
-// /dev/fd/3 name.
+// start starts the worker. The worker inherits its socket under the number that the socket has here, not as descriptor 3, so that arguments such as
+// /dev/fd/3 still name what the user meant.
 func start() (worker *exec.Cmd, link *os.File, err error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -113,7 +114,7 @@ func start() (worker *exec.Cmd, link *os.File, err error) {
 	return worker, link, nil
 }
 
-// work connects the worker to its supervisor. If that is killed, so is the worker.
+// work connects the worker to its supervisor. If the supervisor is killed, the worker kills itself.
 func work(fd int) {
 	_ = os.Unsetenv(variable) // it cannot fail on Unix
 	syscall.CloseOnExec(fd)
@@ -121,7 +122,7 @@ func work(fd int) {
 	supervisor.Store(link)
 	_ = debug.SetCrashOutput(link, debug.CrashOptions{}) // without it, a crash keeps Go's exit code
 	go func() {
-		if _, err := io.Copy(io.Discard, link); err == nil { // the supervisor writes nothing
+		if _, err := io.Copy(io.Discard, link); err == nil { // the supervisor writes nothing, so this returns when it is gone
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 		}
 	}()

@@ -11,14 +11,15 @@ import (
 // DefaultVersion is the release of Redis that the cases are recorded from.
 const DefaultVersion = "8.6.3"
 
-// Reference is the pinned release of one series. A series stands for it, so that a gate does not change when a server is patched.
+// Reference is the pinned release of one series, such as 8.6.3 for 8.6. Naming the series selects this release, so that a gate's results do not
+// change when a patch release appears.
 type Reference struct {
 	Product, Version string
 	// Recorded is set if the release's answers are built in.
 	Recorded bool
 	// Debian lists the suites in which the release was last seen, as of late 2026.
 	Debian []string
-	// DebianVersion is the prefix of versions that those suites are expected to have. If it is empty, that is the series.
+	// DebianVersion is the prefix of the versions that the Debian suites are expected to have. If it is empty, the prefix is the series.
 	DebianVersion string
 }
 

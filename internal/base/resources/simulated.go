@@ -6,7 +6,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
-// Simulated returns a context whose time is not the machine's, as in testing/synctest. The machine's load then says nothing about it.
+// Simulated returns a context for code that runs on a fake clock, as in testing/synctest. The machine's load then says nothing about how long that
+// code may take.
 func Simulated(ctx context.Context) context.Context {
 	return runenv.With(ctx, func(env *runenv.Env) { env.Simulated = true })
 }

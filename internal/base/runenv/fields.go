@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The types of the fields are declared here because the packages that implement them import this one.
+// The types of Env's fields are declared here, because the packages that implement them import runenv, and so cannot be imported by it.
 
 // Clock is virtual time.
 type Clock interface {
@@ -18,12 +18,12 @@ type Clock interface {
 	Go(func())
 }
 
-// Scheduler takes over a server that the process driver starts. Such a server runs only when it is given a turn, and has no real port, so the
-// driver never connects to it. The driver still owns its process, its files and its log.
+// Scheduler takes over a server that the process driver starts. Such a server runs only when it is given a turn, and has no real port, so the driver
+// never connects to it. The driver still owns the server's process, files and log.
 type Scheduler interface {
 	// Env returns the server's environment, given the one that it would have had.
 	Env(usual []string) []string
-	// AwaitReady returns once the server is ready, or has ended. ended is closed after that end.
+	// AwaitReady returns once the server is ready, or has ended. The driver closes ended when the server's process has ended.
 	AwaitReady(ctx context.Context, addr netip.AddrPort, ended <-chan struct{}) error
 }
 
@@ -35,11 +35,11 @@ type LoadMeter interface {
 
 // WaitList has the waits that are under way. It is a *slowdown.Waits.
 type WaitList interface {
-	// Begin lists a wait until end is called. what completes "waiting for".
+	// Begin lists a wait until end is called. what completes the phrase "waiting for ..." in a progress line.
 	Begin(what string) (end func())
 }
 
-// TLS is one way of taking part in handshakes. transport.TLS has its methods.
+// TLS is the configuration with which one party takes part in TLS handshakes. Its methods are defined on transport.TLS.
 type TLS struct {
 	AsClient, AsServer *tls.Config
 	// Stalls is set for a peer that begins a handshake and never ends it.
@@ -65,7 +65,7 @@ type CountersFate int
 const (
 	CountersKept    CountersFate = iota // they were saved, or the server wrote them
 	CountersCrashed                     // the server crashed, and so wrote none
-	CountersLost                        // they are missing for any other reason
+	CountersLost                        // the counters are missing for any other reason
 )
 
 // Breakpoints is what a driver needs of a *breakpoints.Set.

@@ -1,7 +1,8 @@
 // Package runenv has what is fixed for a run, as one struct. The struct travels in a context, because released signatures such as
 // oracle.Driver.Start, client.Dial and runner.Run have no other argument that could take it. An option that can be an argument does not belong here.
 //
-// The package only holds the values. The function that each field names sets the field, and its package gives the value an effect.
+// The package only holds the values. The comment of each field names, in parentheses, the function that sets the field. That function's package gives
+// the value its effect.
 package runenv
 
 import (

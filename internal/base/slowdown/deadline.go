@@ -7,11 +7,11 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
-// Deadline is the end of a wait. In a context from [Watch] it moves later by the time that the machine's load takes away: while three
-// threads are ready for each processor, a wait lasts three times as long. The zero value has passed.
+// Deadline is the end of a wait. In a context from [Watch], a deadline moves later by the time that is lost to the machine's load. For example, while
+// three threads are ready for each processor, a wait lasts three times as long. The zero value has already passed.
 type Deadline struct {
 	end   time.Time
-	meter runenv.LoadMeter // nil if it does not move
+	meter runenv.LoadMeter // nil if the deadline does not move
 	lost  time.Duration    // what the meter showed at the start
 }
 
@@ -24,7 +24,7 @@ func After(ctx context.Context, d time.Duration) Deadline {
 	return out
 }
 
-// Left returns the time that is left at least. It is not positive once the deadline has passed.
+// Left returns the time that is left. That is a lower bound, because the deadline may still move. It is not positive once the deadline has passed.
 func (d Deadline) Left() time.Duration {
 	left := time.Until(d.end)
 	if d.meter != nil {
@@ -36,7 +36,7 @@ func (d Deadline) Left() time.Duration {
 // Passed reports whether no time is left.
 func (d Deadline) Passed() bool { return d.Left() <= 0 }
 
-// Await calls read with the time that is left, and again whenever that has timed out while the deadline has moved.
+// Await calls read with the time that is left until d. If read times out but the deadline has moved meanwhile, Await calls read again.
 func Await[T any](ctx context.Context, d Deadline, timedOut func(error) bool, read func(context.Context, time.Duration) (T, error)) (T, error) {
 	for left := d.Left(); ; {
 		v, err := read(ctx, left)

@@ -57,13 +57,13 @@ func Unwatched(ctx context.Context) context.Context {
 	return runenv.With(ctx, func(env *runenv.Env) { env.Load = nil })
 }
 
-// lostIn returns how much of the time since the last sample was lost. A sample that comes late shows what the load does not: a container
-// that has used up its quota, or a virtual machine that was paused.
+// lostIn returns how much of elapsed, the time since the last sample, was lost to the load. A late sample counts as load too, because it shows what
+// the load average does not: a container that has used up its quota, or a virtual machine that was paused.
 func lostIn(elapsed time.Duration, load float64) time.Duration {
 	return elapsed - time.Duration(float64(elapsed)/min(max(1, load, float64(elapsed)/float64(sampleEvery)), maxLoad))
 }
 
-// machineLoad returns 0 on a system without Linux's /proc.
+// machineLoad returns the number of threads per processor that are ready to run. It returns 0 on a system without Linux's /proc.
 func machineLoad() float64 {
 	text, _ := os.ReadFile("/proc/loadavg") // the scan fails without it
 	var average string
@@ -74,8 +74,9 @@ func machineLoad() float64 {
 	return float64(ready-1) / float64(processors()) // without the thread that asks
 }
 
-// processors counts those of the whole machine, as /proc/loadavg does its threads.
+// processors counts the processors of the whole machine, not only those that this process may use, because /proc/loadavg counts the threads of the
+// whole machine.
 var processors = sync.OnceValue(func() int {
-	text, _ := os.ReadFile("/proc/stat") // one is assumed without it
+	text, _ := os.ReadFile("/proc/stat") // without the file, one processor is assumed
 	return max(1, bytes.Count(text, []byte("\ncpu")))
 })

@@ -19,7 +19,7 @@ func WithWaits(ctx context.Context, l *Waits) context.Context {
 	return runenv.With(ctx, func(env *runenv.Env) { env.Waits = l })
 }
 
-// BeginWait enters a wait in the context's list, if it has one, until end is called. what completes "waiting for".
+// BeginWait enters a wait in the context's list of waits, if there is such a list, until end is called. what completes the phrase "waiting for ...".
 func BeginWait(ctx context.Context, what string) (end func()) {
 	if l := runenv.Of(ctx).Waits; l != nil {
 		return l.Begin(what)

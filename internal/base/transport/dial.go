@@ -26,7 +26,7 @@ func DialerIn(ctx context.Context) Dialer { return runenv.Of(ctx).Dialer }
 
 // Simulated is a connection that cannot keep deadlines in real time, and that no other goroutine may close.
 type Simulated interface {
-	// Bind makes reads end with ctx, and after the timeout if they have any deadline.
+	// Bind makes the connection's reads end when ctx ends. A read that has any deadline ends after timeout instead of at that deadline.
 	Bind(ctx context.Context, timeout time.Duration)
 }
 
@@ -38,7 +38,7 @@ func CloseWith(ctx context.Context, c io.Closer) (stop func() bool) {
 	return context.AfterFunc(ctx, func() { c.Close() })
 }
 
-// Dial opens a connection. The timeout is also that of each read, if the connection is [Simulated].
+// Dial opens a connection within timeout. If the connection is [Simulated], timeout also limits each read.
 func Dial(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.Conn, error) {
 	if f := DialerIn(ctx); f != nil {
 		c, err := f(addr)
@@ -47,7 +47,7 @@ func Dial(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.
 		}
 		return c, err
 	}
-	// On loopback a peer cannot vanish silently, and a keep-alive costs four system calls.
+	// TCP keep-alives are off: on loopback a peer cannot vanish silently, and enabling them costs four system calls.
 	d := net.Dialer{Timeout: timeout, KeepAlive: -1}
 	return resources.Noted(d.DialContext(ctx, "tcp", addr.String()))
 }

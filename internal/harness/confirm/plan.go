@@ -8,35 +8,38 @@ import (
 
 // Plan says how triage confirms a failure. The zero value runs nothing.
 type Plan struct {
-	// Reruns says who runs the input again, and Test what confirms the failure.
+	// Reruns says which sides run the input again. Test says what confirms the failure.
 	Reruns Sides
 	Test   Test
 	// Round is the number of reruns before the first ruling. Zero means the number that the campaign has chosen.
 	Round int
-	// Limit is the most reruns. Zero leaves it to the test.
+	// Limit is the greatest number of reruns. Zero means the default of Test.
 	Limit int
 
-	// Controls lets the judge run the side that is not accused alone. Thorough gives that side all its runs, even if every rerun is a hit.
+	// Controls lets the judge run the input alone on the side that is not accused. Thorough makes that side do all its runs, even if every rerun of
+	// the accused side has shown the failure.
 	Controls, Thorough bool
-	// SoloRuns adds a run of the reference alone to a rerun in which it may have been stopped before its own failure could show.
+	// SoloRuns adds a run of the reference alone after a rerun of both sides that may have ended before the reference could fail too.
 	SoloRuns bool
 	// Reseeds gives each rerun another seed. Under one seed, either side may be unlucky in every run.
 	Reseeds bool
 	// Sights is [judge.Policy].Sights.
 	Sights bool
-	// SharedRunSettles says that a failure needs no rerun if the other side has had it in the same run.
+	// SharedRunSettles says that a failure needs no rerun if both sides have had it in the same run.
 	SharedRunSettles bool
-	// RechecksMissed gives a failure that no rerun has shown the plan of a [RuledCase] too, if the target is known to have had it.
+	// RechecksMissed applies if the target is known to have had a failure, but no rerun has shown it. The case then also gets the plan of a
+	// [RuledCase].
 	RechecksMissed bool
-	// OneHitIfLong makes the reruns of a long input end with the first hit, because more would only repeat it. Its reduction gets its own trial.
+	// OneHitIfLong ends the reruns of a long input as soon as one shows the failure, because more reruns would only repeat the same run. The reduced
+	// input gets a trial of its own.
 	OneHitIfLong bool
 	// RealTimeFirst runs the input once in real time. If a server hangs there, that hang takes the place of the failure.
 	RealTimeFirst bool
-	// RatesInDoubt says that the plan for real time follows, unless the runs show clearly that the failure is new, or that it is old.
+	// RatesInDoubt says that the plan for real time follows this plan, unless the runs show clearly whether the failure is new or old.
 	RatesInDoubt bool
 }
 
-// Sides says who reruns an input. An input without a reference always runs on the target alone.
+// Sides says which servers rerun an input. Without a reference, an input always runs on the target alone.
 type Sides int
 
 // The sides.
@@ -57,10 +60,10 @@ type Test int
 
 // The tests.
 const (
-	AsSeen Test = iota // the run that has shown the failure counts, unless a control excuses it
-	OneHit             // one rerun must show it again; see [judge.Retrying]
+	AsSeen Test = iota // the first sighting counts, unless a run of the other side excuses it
+	OneHit             // one rerun must show the failure again; see [judge.Retrying]
 	Rounds             // the reference is right by definition; see [judge.InRounds] and [judge.Reproduces]
-	Rates              // the target must show it more often than the reference; see [judge.ComparingRates]
+	Rates              // the target must fail more often than the reference; see [judge.ComparingRates]
 )
 
 func (t Test) String() string {
@@ -70,7 +73,7 @@ func (t Test) String() string {
 // NeedsRuns reports whether the plan runs anything.
 func (p Plan) NeedsRuns() bool { return p.Reruns != Nobody || p.Controls }
 
-// Policy returns the judge's part of the plan. times is the size of a round, unless the plan has its own.
+// Policy returns the part of the plan that the judge applies. times is the number of reruns in a round, unless the plan sets Round.
 func (p Plan) Policy(times int) (policy judge.Policy) {
 	switch round := cmp.Or(p.Round, times); p.Test {
 	case AsSeen:

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// Row has the plan for each combination of its values. A nil list stands for all values.
+// Row is one row of the table. Its Plan applies to every situation whose four values are all in the row's lists. A nil list stands for all values.
 type Row struct {
 	Inputs     []Input
 	References []refkind.Kind

@@ -1,7 +1,7 @@
 // Package confirm is the policy of triage, as one table (table.go). For a [Situation], it has the [Plan] that says who reruns an input, how often,
 // and what confirms its failure. docs/dev/judge.md shows the table.
 //
-// The package runs nothing and rules on nothing. Triage makes the runs of a plan, and package judge applies its test.
+// The package runs nothing and rules on nothing. Triage makes the runs of a plan, and package judge applies the plan's test.
 //
 // Invariant: every situation has exactly one row.
 package confirm
@@ -16,24 +16,24 @@ type Situation struct {
 	Class     Class
 }
 
-// Input says what is rerun. It decides what a run costs, and whether a run repeats its timing.
+// Input is the kind of input that is rerun. The kind decides what a run costs, and whether a run repeats the timing of the last one.
 type Input int
 
 // The inputs. A candidate's case is a NewCase first, then a Case, and a RuledCase after its reduction.
 const (
-	NewCase         Input = iota // a case that has not failed yet, because the engine has seen the failure in its own run
+	NewCase         Input = iota // a case that has not run yet: the engine saw the failure in its own run
 	Case                         // a case that has failed, and the question is which side is to blame
-	RuledCase                    // a case of which the only question is whether it reproduces a failure
+	RuledCase                    // a case for which the only question is whether it reproduces a failure
 	Packets                      // a stream of packets, on the engine's own servers
-	Commands                     // a stream of commands of which the target has left one unanswered
-	BlockedCommands              // the same behind a blocking command, where the stall shows within a second
+	Commands                     // a stream of commands in which the target left a command unanswered
+	BlockedCommands              // like Commands, but behind a blocking command; it stalls within a second
 	Trace                        // an input of the swarm, which fixes the timing of its steps
 	Schedule                     // an input of fuzz cluster, which does not fix its timing
 	Stalled                      // a trace or a schedule on which a server has stalled in virtual time without looping
 	Simulation                   // a schedule in the simulator, which is deterministic
 	ChangedAnswer                // a trace to which two builds give different answers under some seeds only
 	Stray                        // the input of a failure that no engine has reported, such as a crash in a probe
-	inputs                       // counts them
+	inputs                       // the number of inputs
 )
 
 func (in Input) String() string {
@@ -50,7 +50,7 @@ type Clock int
 const (
 	Real    Clock = iota
 	Virtual       // a run repeats exactly, and another seed exercises other races
-	clocks        // counts them
+	clocks        // the number of clocks
 )
 
 func (c Clock) String() string { return [...]string{Real: "real", Virtual: "virtual"}[c] }
@@ -64,7 +64,7 @@ const (
 	Hang                     // the target has stopped answering
 	Difference               // an answer differs, or a check has failed that healthy servers fail now and then
 	OfReference              // the reference has crashed, hung or corrupted its memory
-	classes                  // counts them
+	classes                  // the number of classes
 )
 
 func (c Class) String() string {

@@ -2,7 +2,7 @@ package confirm
 
 import "github.com/slotdiff/slotdiff/internal/harness/refkind"
 
-// These lists are the cells of the table.
+// These lists are the values of the table's cells. A nil list matches everything.
 var (
 	anyReference []refkind.Kind
 	notLive      = of(refkind.None, refkind.Recorded)
@@ -24,15 +24,16 @@ var (
 func of[T any](values ...T) []T { return values }
 
 const (
-	// UsualRound is how many reruns a round has, unless a campaign chooses another number: the fewest that distinguish always, mostly and seldom.
+	// UsualRound is how many reruns a round has, unless a campaign chooses another number: three is the least number that tells apart a failure that
+	// repeats always, mostly and seldom.
 	UsualRound = 3
-	// slowReplays and quickReplays limit the replays of a stall. They are counts, so that a busy machine gets the same answer.
+	// slowReplays and quickReplays limit the replays of a stall. The limits are counts, not times, so that a busy machine reaches the same verdict.
 	slowReplays, quickReplays = 8, 32
 )
 
 var table = []Row{
-	// A case runs until it fails. A suspected failure of the reference is tried on it alone, because an earlier difference would end a run
-	// of both sides. Of two builds only the target's answer counts, so one run to name that failure is enough.
+	// A new case runs until it fails. A suspected failure of the reference is tried on the reference alone, because an earlier difference would end a
+	// run of both sides. Between two builds, only the target's failures count, so one run is enough to name a failure of the reference.
 	{of(NewCase), notBuild, anyClock, ofTarget, Plan{Reruns: Both, Test: OneHit, SharedRunSettles: true, RechecksMissed: true}},
 	{of(NewCase), notBuild, anyClock, of(OfReference), Plan{Reruns: ReferenceThenBoth, Test: OneHit, SharedRunSettles: true}},
 	{of(NewCase), otherBuild, anyClock, failureOrHang, Plan{Reruns: Both, Test: OneHit}},
@@ -48,7 +49,8 @@ var table = []Row{
 	{of(RuledCase), anyReference, anyClock, notDifference, Plan{Reruns: Both, Test: Rounds}},
 	{of(RuledCase), anyReference, anyClock, of(Difference), Plan{Reruns: Both, Test: Rounds, Controls: true}},
 
-	// What a stream's own trial leaves open is confirmed with its case. A hang is not rerun, because each run would take seconds.
+	// A stream of packets has a trial of its own, and whatever that trial leaves open is confirmed with the stream's case. A hang is not rerun,
+	// because each run would take seconds.
 	{of(Packets), notLive, anyClock, failureOrHang, Plan{}},
 	{of(Packets), trusted, anyClock, of(Failure), Plan{Reruns: Target, Test: Rounds, Round: UsualRound, Controls: true}},
 	{of(Packets), otherBuild, anyClock, of(Failure, Difference), Plan{Reruns: Both, Test: Rates, Round: UsualRound, Controls: true}},
@@ -65,8 +67,8 @@ var table = []Row{
 	{of(Trace, Schedule), notLive, virtualTime, of(Difference), Plan{Reruns: Target, Test: Rounds, SharedRunSettles: true}},
 	{of(Trace, Schedule), otherBuild, anyClock, of(OfReference), Plan{}},
 
-	// A run in virtual time repeats exactly, and so needs no rates. Under the same seed, the reference may miss a race that both sides have, so
-	// its controls have other seeds.
+	// A run in virtual time repeats exactly, and so needs no rates. Under the same seed, the reference may miss a race that both sides have, so the
+	// reference's runs get other seeds.
 	{of(Trace), trusted, realTime, anyClass, Plan{Reruns: Target, Test: Rounds, Controls: true, SharedRunSettles: true}},
 	{of(Trace), trusted, virtualTime, anyClass, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, SharedRunSettles: true}},
 	{of(Trace), otherBuild, realTime, ofTarget, Plan{Reruns: Both, Test: Rates, Sights: true}},
@@ -80,7 +82,7 @@ var table = []Row{
 	{of(Schedule), otherBuild, virtualTime, failureOrHang, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, RatesInDoubt: true}},
 	{of(Schedule), otherBuild, virtualTime, of(Difference), Plan{Reruns: Both, Test: Rates, Reseeds: true}},
 
-	// A stall may be the library's, and each takes seconds. Only another build can show that the target is to blame.
+	// A stall may be caused by the library for virtual time, and each stall takes seconds. Only another build can show that the target is to blame.
 	{of(Stalled), notBuild, anyClock, anyClass, Plan{Reruns: Target, Test: OneHit, RealTimeFirst: true}},
 	{of(Stalled), otherBuild, virtualTime, anyClass, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, RealTimeFirst: true, RatesInDoubt: true}},
 	{of(Stalled), otherBuild, realTime, anyClass, Plan{Reruns: Both, Test: Rates, Sights: true}},

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Layer is a part of the codec. An input on which one layer loops may still be given to the other.
+// Layer is a part of the bus codec. The layers are guarded separately, so an input on which one layer loops may still be given to the other.
 type Layer byte
 
 const (
@@ -20,11 +20,11 @@ const (
 	Parsing
 )
 
-// exercise gives an input to every function of the layer that takes any bytes.
+// exercise gives an input to each function of the layer that must cope with arbitrary bytes.
 func (l Layer) exercise(input []byte) {
 	for _, d := range bus.Dialects() {
 		if l == Parsing {
-			_ = parse(d, input) // it is recorded
+			_ = parse(d, input) // a bug is already recorded
 			d.FrameText(input)
 		} else {
 			_ = split(d, input)
@@ -32,16 +32,16 @@ func (l Layer) exercise(input []byte) {
 	}
 }
 
-// split returns the fault of a broken law, or nil.
+// split runs the framing functions on an input. It returns a bug if their results break a law of the codec (law.go), and otherwise nil.
 func split(d bus.Dialect, input []byte) *Bug {
-	for range bus.Addresses(input) { // only a fault matters
+	for range bus.Addresses(input) { // only a panic or a loop matters
 	}
 	_, _, _ = bus.CutAnyFrame(input)
 	frame, rest, _ := d.CutFrame(input)
 	return wrongCut(input, frame, rest)
 }
 
-// parse returns the fault of a broken law, or nil.
+// parse runs the parsing functions on an input. It returns a bug if their results break a law of the codec (law.go), and otherwise nil.
 func parse(d bus.Dialect, input []byte) *Bug {
 	v := d.Check(input)
 	p, err := d.Parse(input)
@@ -61,14 +61,15 @@ func parse(d bus.Dialect, input []byte) *Bug {
 	return nil
 }
 
-// calls lets one call run at a time, so that a loop catches only one goroutine before the screen is up.
+// calls lets only one call into the codec run at a time, so that an endless loop traps only one goroutine. Once a layer has looped, the screen tries
+// each input first (screen.go).
 var calls struct {
 	sync.Mutex
 	looped [Parsing + 1]*Bug
 	screen screen
 }
 
-// Do is [Run] for a short call that gives one input to a layer. call must not use this package.
+// Do is [Run] for a short call that gives one input to a layer. call must not use this package, whose lock it runs under.
 func (l Layer) Do(input []byte, call func()) *Bug {
 	return tryLayers(input, l, l, func(Layer) *Bug {
 		call()
@@ -76,7 +77,7 @@ func (l Layer) Do(input []byte, call func()) *Bug {
 	})
 }
 
-// Try gives an input to the functions that frame, check and decode it, and returns their fault, or nil.
+// Try gives an input to the functions that frame, check and decode packets. It returns the first bug that they show, or nil.
 func Try(d bus.Dialect, input []byte) *Bug {
 	return tryLayers(input, Framing, Parsing, func(l Layer) *Bug {
 		if l == Framing {
@@ -86,8 +87,8 @@ func Try(d bus.Dialect, input []byte) *Bug {
 	})
 }
 
-// tryLayers is [Layer.Do] for each layer from first to last, with a call that may find a broken law. It stops at the first fault. The calls
-// share one [Run], whose goroutine costs more than they do.
+// tryLayers is [Layer.Do] for each layer from first to last. call may return a bug for a broken law. tryLayers stops at the first bug. All calls
+// share one [Run], because starting its goroutine costs more than the calls do.
 func tryLayers(input []byte, first, last Layer, call func(Layer) *Bug) *Bug {
 	calls.Lock()
 	defer calls.Unlock()
@@ -96,7 +97,7 @@ func tryLayers(input []byte, first, last Layer, call func(Layer) *Bug) *Bug {
 			return loop
 		}
 	}
-	var running atomic.Uint32 // the layer
+	var running atomic.Uint32 // the layer that is running
 	var broken *Bug
 	f := Run(func(p *Progress) {
 		p.Next(input)
@@ -114,7 +115,7 @@ func tryLayers(input []byte, first, last Layer, call func(Layer) *Bug) *Bug {
 	return f
 }
 
-// Check is [bus.Dialect.Check]. After a fault, the frame is ignored and no rule is named.
+// Check is [bus.Dialect.Check]. If the codec fails, the verdict is to ignore the frame, and names no rule.
 func Check(d bus.Dialect, frame []byte) bus.Verdict {
 	var v bus.Verdict
 	if Parsing.Do(frame, func() { v = d.Check(frame) }) != nil {
@@ -143,7 +144,7 @@ func Build(header bus.Header, words, lines []string) ([]byte, error) {
 	return frame, err
 }
 
-// FrameText is [bus.Dialect.FrameText]. After a fault, it shows the bytes.
+// FrameText is [bus.Dialect.FrameText]. If the codec fails, the text shows the raw bytes.
 func FrameText(d bus.Dialect, frame []byte) string {
 	var text string
 	if f := Parsing.Do(frame, func() { text = d.FrameText(frame) }); f != nil {
@@ -176,7 +177,7 @@ func CutFrame(cut func([]byte) (frame, rest []byte, err error), b []byte) (_, _ 
 	return frame, rest, err
 }
 
-// PeekPrefix is [bus.PeekPrefix], which cannot run under the guard as a whole, because it waits.
+// PeekPrefix is [bus.PeekPrefix]. That function waits for the network, so only its call of the codec runs under the guard.
 func PeekPrefix(r *bufio.Reader) ([]byte, error) {
 	b, err := r.Peek(bus.PrefixLen)
 	if n, invalid := FrameLen(bus.AnyFrameLen, b); err == nil && invalid == nil && n == 0 {
@@ -185,7 +186,8 @@ func PeekPrefix(r *bufio.Reader) ([]byte, error) {
 	return b, err
 }
 
-// Exercise gives an input to all functions of the codec that take any bytes. It is for inputs that are sent anyway, so it only records a fault.
+// Exercise gives an input to all functions of the codec that must cope with arbitrary bytes. It is for inputs that are sent in any case, so a bug is
+// only recorded, not returned.
 func Exercise(input []byte) {
 	for _, l := range []Layer{Framing, Parsing} {
 		_ = l.Do(input, func() { l.exercise(input) })

@@ -1,10 +1,10 @@
-// Package guard keeps slotdiff alive when code that it shares with the bundled node panics or loops. That code is the codec in wire/bus, and
-// the node's core, with which the fuzzers predict what a packet does. It is also under test, so its failure is a finding: a [Bug].
+// Package guard keeps slotdiff alive when code that it shares with the bundled node panics or loops. The shared code is the codec in wire/bus, and
+// the node's core, with which the fuzzers predict what a packet does. That code is also under test, so its failure is a finding: a [Bug].
 //
-// The harness calls the codec's parsers through this package. A call that fails returns as if its input were invalid, and the fault waits here
-// until triage takes it. A panic in any other code is a bug of the tester, and is passed on to the caller.
+// The harness calls the codec's parsers through this package. A call that fails returns as if its input were invalid, and the bug waits here until
+// triage takes it. A panic in any other code is a bug of slotdiff itself, and is passed on to the caller.
 //
-// Invariant: a fault on an input is never dropped. What triage has not taken when a command ends, the command reports itself.
+// Invariant: a bug that an input has triggered is never dropped. When a command ends, it reports the bugs that triage has not taken.
 package guard
 
 import (
@@ -22,7 +22,7 @@ const (
 	Panic Kind = iota
 	// Loop is a call that does not return.
 	Loop
-	// Wrong is a result of the codec that contradicts another, or a judgment of a packet that contradicts the recording of Redis.
+	// Wrong is a result of the codec that contradicts another result, or a judgment of a packet that contradicts the recording of Redis.
 	Wrong
 )
 
@@ -36,7 +36,8 @@ type Bug struct {
 	Report string
 	// Input has the bytes that the code was given. It is empty if the core has failed on a command or a tick.
 	Input []byte
-	// Stateful is set for a fault of the node's core, or of the codec when the core calls it. It may also need the inputs before the last one.
+	// Stateful is set for a bug in the node's core, or in the codec when the core calls it. Reproducing such a bug may take earlier inputs as well as
+	// Input.
 	Stateful bool
 }
 
@@ -45,10 +46,10 @@ func (f *Bug) Error() string { return f.Key }
 // Title says what has failed, for a reader who expects findings to be about a server.
 func (f *Bug) Title() string { return "code that slotdiff shares with the bundled node: " + f.Key }
 
-// Finding is the first fault with its key.
+// Finding is the first occurrence of a bug. Later occurrences with the same key are not kept.
 type Finding struct {
 	*Bug
-	// Case leads to a fault that the input alone does not show. It may be nil.
+	// Case is the text of a case that reproduces a bug for which Input alone is not enough. It may be nil.
 	Case  []byte
 	taken bool
 }
@@ -59,7 +60,7 @@ var found struct {
 	listeners []chan struct{}
 }
 
-// record keeps a fault, unless one with its key is known.
+// record keeps a bug for triage, unless a bug with the same key is known. It returns its argument.
 func record(f *Bug) *Bug { return recordWithCase(f, nil) }
 
 func recordWithCase(f *Bug, text []byte) *Bug {
@@ -78,7 +79,8 @@ func recordWithCase(f *Bug, text []byte) *Bug {
 	return f
 }
 
-// Watch returns a channel that receives a value after each new fault, until stop closes it. Several faults may share one value.
+// Watch returns a channel that receives a value after each new bug, until stop closes the channel. Several bugs in quick succession may send only one
+// value.
 func Watch() (faults <-chan struct{}, stop func()) {
 	c := make(chan struct{}, 1)
 	found.Lock()
@@ -92,12 +94,13 @@ func Watch() (faults <-chan struct{}, stop func()) {
 	}
 }
 
-// Misjudged records that shared code calls a packet safe for Redis that is recorded as unsafe, or the reverse. text is the packet's case.
+// Misjudged records that shared code has predicted a packet to be safe for Redis although the recording says that it is unsafe, or the reverse. text
+// is the case that sends the packet.
 func Misjudged(key, how string, packet, text []byte) {
-	_ = recordWithCase(&Bug{Key: key, Kind: Wrong, Report: key + ": " + how + "\n", Input: packet}, text) // it returns its argument
+	_ = recordWithCase(&Bug{Key: key, Kind: Wrong, Report: key + ": " + how + "\n", Input: packet}, text) // the result is only the argument
 }
 
-// AttachCase gives the finding of a stateful fault its case. text is called only if the finding needs one.
+// AttachCase gives the finding of a stateful bug the case that reproduces it. text is called only if the finding has no case yet.
 func (f *Bug) AttachCase(text func() []byte) {
 	found.Lock()
 	at := slices.IndexFunc(found.list, func(x *Finding) bool { return x.Key == f.Key && x.Stateful && x.Case == nil })
@@ -105,7 +108,7 @@ func (f *Bug) AttachCase(text func() []byte) {
 	if at < 0 {
 		return
 	}
-	c := text() // it may run into a fault itself
+	c := text() // without the lock, because text may run into a bug itself
 	found.Lock()
 	defer found.Unlock()
 	found.list[at].Case = c
@@ -130,12 +133,12 @@ func Pending() bool {
 	return slices.ContainsFunc(found.list, func(f *Finding) bool { return !f.taken })
 }
 
-// Covered takes the panics that a reported crash of the target shows too, so that one bug is one finding. cause is the key of that crash.
+// Covered discards the panics that are also a reported crash of the target, so that one bug gives one finding. cause is the key of that crash.
 func Covered(cause string) {
 	Take(func(f *Bug) bool { return f.isNamedBy(cause) })
 }
 
-// HasOccurred reports whether the fault that the cause of a finding names has occurred in this process.
+// HasOccurred reports whether the bug that a finding's cause names has occurred in this process.
 func HasOccurred(cause string) bool {
 	found.Lock()
 	defer found.Unlock()

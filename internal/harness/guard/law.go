@@ -8,10 +8,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// The fuzzers ask the codec which packets are safe to compare, so a codec that is wrong without failing could hold back the very packets that
-// would show it. It must therefore keep the promises of its documentation.
+// The fuzzers ask the codec which packets are safe to compare, so a codec that is wrong without failing could hold back the very packets that would
+// show it. This file therefore checks the codec's laws, which are the promises of its documentation.
 
-// wrongCut returns the fault of a cut that does not divide its input into a packet and the rest, or nil. A caller could loop on such a result.
+// wrongCut returns a bug if frame and rest do not add up to input, or if frame is too short for a packet. A caller could loop on such a result.
 func wrongCut(input, frame, rest []byte) *Bug {
 	if len(frame)+len(rest) == len(input) && (frame == nil || len(frame) >= bus.PrefixLen) {
 		return nil
@@ -19,15 +19,17 @@ func wrongCut(input, frame, rest []byte) *Bug {
 	return wrong(input, "CutFrame does not divide its input", fmt.Sprintf("%d bytes give a packet of %d and a rest of %d", len(input), len(frame), len(rest)))
 }
 
-// wrong records a broken law.
+// wrong records and returns the bug that the codec has broken a law.
 func wrong(input []byte, law, how string) *Bug {
 	return record(&Bug{Key: law, Kind: Wrong, Report: law + ": " + how + "\n", Input: input})
 }
 
-// encodings has the buffers in which packets are encoded again. Every generated packet is, so new memory would slow the fuzzers down.
+// encodings has the buffers in which parsed packets are encoded again. That happens to every generated packet, so allocating each time would slow the
+// fuzzers down.
 var encodings = sync.Pool{New: func() any { return new([]byte) }}
 
-// brokenLaw returns the promise that the codec breaks on an input, and how. Both are empty if it keeps them. p and err are from Parse.
+// brokenLaw returns the promise that the codec breaks on an input, and how. Both results are empty if the codec keeps all promises. v is from Check,
+// and p and err are from Parse.
 func brokenLaw(input []byte, v bus.Verdict, p *bus.Packet, err error) (law, how string) {
 	if err != nil {
 		if v.Action == bus.Accept {

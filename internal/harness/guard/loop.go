@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 )
 
-// One input takes microseconds. It loops if it has outlasted loopTicks ticks, and loopTime of this process's processor time. A busy or paused
-// machine delays both, so it cannot look like a loop.
+// One input normally takes microseconds. A call counts as an endless loop once it has lasted both loopTicks ticks and loopTime of this process's
+// processor time. A busy or paused machine delays both measures, and so is not mistaken for a loop.
 const (
 	tick      = 100 * time.Millisecond
 	loopTicks = 20
@@ -38,7 +38,7 @@ func (s *stall) lasts(input *[]byte) bool {
 
 func processorTime() time.Duration {
 	var usage syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // it cannot fail for this process
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // it cannot fail with RUSAGE_SELF
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
@@ -48,11 +48,12 @@ var abandoned struct {
 	ids []string
 }
 
-// maxAbandoned is the number of loops at which the machine is of no further use. Only the node's core can get there, because no input makes the
-// codec loop a second time (screen.go).
+// maxAbandoned is the number of looping goroutines at which slotdiff gives up, because they occupy the machine. Only the node's core can loop so
+// often: after the codec's first loop, the screen catches its further loops (screen.go).
 const maxAbandoned = 16
 
-// stackSamples is how often the stack of a loop is read. The frames that all samples share end in the function that has the loop.
+// stackSamples is how often the stack of a looping goroutine is read. The innermost frame that all samples share is the function that contains the
+// loop.
 const stackSamples = 12
 
 // sampleLoop returns the id and the stack of the goroutine that [supervise] has started for the caller. The id is empty if that goroutine has ended
@@ -87,11 +88,11 @@ func abandon(id, stack string) {
 	if abandoned.ids = append(abandoned.ids, id); len(abandoned.ids) >= maxAbandoned {
 		panic(&ownbug.Panic{Value: fmt.Sprintf("%d endless loops, which cannot be ended", maxAbandoned), Stack: stack})
 	}
-	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 1) // or every other goroutine would queue behind the loop
+	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 1) // otherwise other goroutines would queue behind the loop
 }
 
 // runningChild returns the id and the frames, outermost first, of the goroutine that the caller has started in [supervise]. A frame has two lines.
-// The id is empty unless that goroutine is running. abandoned is locked.
+// The id is empty unless that goroutine is running. The caller must hold the lock of abandoned.
 func runningChild() (id string, frames []string) {
 	stacks := strings.Split(allStacks(), "\n\n")
 	createdBy := fmt.Sprintf("\ncreated by %sinternal/harness/guard.supervise in goroutine %s\n", module, strings.Fields(stacks[0])[1])

@@ -12,14 +12,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 )
 
-// Progress is how a long computation shows [Run] that it advances.
+// Progress lets a long computation tell [Run] that it is advancing, so that it is not taken for an endless loop.
 type Progress struct{ input atomic.Pointer[[]byte] }
 
 // Next says that the computation turns to another input, which may be empty. The bytes must not change until the next call.
 func (p *Progress) Next(input []byte) { p.input.Store(&input) }
 
-// Run calls work, and returns the fault of shared code that has ended it, or nil. After a loop, work keeps running, because Go cannot end a
-// goroutine. So after any fault, the caller must not use what work writes to.
+// Run calls work. If shared code panics or loops in work, Run records and returns that bug; otherwise it returns nil. After a loop, work keeps
+// running, because Go cannot end a goroutine. So if Run returns a bug, the caller must not use anything that work writes to.
 func Run(work func(*Progress)) *Bug {
 	if f := supervise(work); f != nil {
 		return record(f)
@@ -27,7 +27,7 @@ func Run(work func(*Progress)) *Bug {
 	return nil
 }
 
-// supervise is [Run], but it does not record the fault.
+// supervise is [Run], but it does not record the bug.
 func supervise(work func(*Progress)) *Bug {
 	var p Progress
 	p.Next(nil)
@@ -71,7 +71,8 @@ func supervise(work func(*Progress)) *Bug {
 // endlessLoop is the message of a loop's report.
 const endlessLoop = "endless loop"
 
-// blame returns the fault that a stack shows. It panics if the innermost function of this module is not shared with the node.
+// blame turns a panic or a loop into a [Bug]. If the innermost function of this module on the stack is not shared with the node, the bug is
+// slotdiff's own, and blame panics.
 func blame(p *ownbug.Panic, heading string, input []byte) *Bug {
 	text := fmt.Sprintf("%s: %v\n\n%s", heading, p.Value, p.Stack)
 	report := crash.Final(text)
@@ -92,7 +93,8 @@ var module = func() string {
 	return path
 }()
 
-// innermost returns the line of the module's function in which a stack has panicked or stands, without the module's path.
+// innermost returns the innermost function of this module in a stack, as the stack's line without the module's path. After a panic, it ignores the
+// deferred calls above the panic.
 func innermost(stack string) string {
 	if at := strings.LastIndex(stack, "\npanic("); at >= 0 {
 		stack = stack[at:]

@@ -11,11 +11,11 @@ import (
 
 // A goroutine that loops cannot be ended, but a process can. So once a layer of the codec has looped, a child process tries each input first.
 
-// screenVariable turns this program into that child. It reads inputs from standard input, each after its layer and its length, and answers each
-// with a byte. It exits if one loops.
+// screenVariable is the environment variable that turns this program into the screen, a child process that tries inputs. The child reads from
+// standard input a byte for the layer, four bytes for the length, and the input. It answers each input with one byte, and exits if an input loops.
 const screenVariable = "SLOTDIFF_AS_SCREEN"
 
-// screenTime is the processor time after which the child takes an input for a loop. It does nothing else, so this can be short.
+// screenTime is the processor time after which the child takes an input for a loop. The child does nothing else, so the time can be short.
 const screenTime = 100 * time.Millisecond
 
 func init() {
@@ -52,18 +52,18 @@ func serveScreen() {
 			Layer(head[0]).exercise(input)
 		}()
 		progress.Add(1)
-		_, _ = os.Stdout.Write(head[:1]) // the next read fails too
+		_, _ = os.Stdout.Write(head[:1]) // if the parent is gone, the next read fails too
 	}
 }
 
-// screen is the parent's end. The zero value has no child yet.
+// screen is the parent's handle on the child process that tries inputs. The zero value has no child yet.
 type screen struct {
 	child *exec.Cmd
 	in    io.Writer
 	out   io.Reader
 }
 
-// loops reports whether a layer loops on an input. Without a child process, every input is taken to.
+// loops reports whether a layer loops on an input. If the child process cannot be started, loops reports true, which is the safe answer.
 func (s *screen) loops(l Layer, input []byte) bool {
 	if s.child == nil && s.start() != nil {
 		return true
@@ -73,7 +73,7 @@ func (s *screen) loops(l Layer, input []byte) bool {
 		_, err = io.ReadFull(s.out, make([]byte, 1))
 	}
 	if err != nil {
-		_ = s.child.Wait() // its exit code is no news
+		_ = s.child.Wait() // the exit code adds nothing
 		s.child = nil
 	}
 	return err != nil

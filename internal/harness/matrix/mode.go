@@ -15,16 +15,16 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// In a column with a mode, each cell has a connection of its own, and its answer is all that arrives there up to a fence. No cell waits
-// for something that may not come.
+// In a column with a mode, such as MONITOR, each cell has its own connection. The cell sends its call and then a fence, a command with a known reply.
+// The cell's answer is all that arrives before that reply, so no cell waits for a message that may never come.
 
 // mode is a state of a connection that changes what its commands may do, or what it receives.
 type mode struct {
 	// command names the mode in causes.
 	command string
-	// enter gets one reply, which shows whether the server has the mode.
+	// enter is the command that enters the mode. It gets exactly one reply, which shows whether the server supports the mode.
 	enter Helper
-	// refusal begins the error of a command that the mode does not allow. It is empty if the mode allows all.
+	// refusal is the start of the error for a command that the mode does not allow. It is empty if the mode allows all commands.
 	refusal string
 }
 
@@ -41,17 +41,18 @@ var modes = map[modifiers]*mode{
 	silent:     {"CLIENT REPLY", repliesOn, ""},
 }
 
-// mode returns that of the column, or nil.
+// mode returns the column's mode, or nil if the column has none.
 func (c *Column) mode() *mode { return modes[c.modifiers&anyMode] }
 
-// NoReply is the first line of the answer to a call that has got none.
+// NoReply is the first line of a cell's answer if the call has got no reply.
 const NoReply = "no reply"
 
-// These begin the lines of an answer that are not the reply to the call.
+// These prefixes mark the lines of an answer that are not the reply to the call.
 const (
-	// also is for a push message, and for a line of MONITOR.
+	// also marks a push message, or a line of MONITOR.
 	also = "also: "
-	// deleted is for what arrives when the cell then deletes its keys. That shows which of them exist, and which are still tracked.
+	// deleted marks what arrives when the cell deletes its keys after the call. Those lines show which of the keys exist, and which are still
+	// tracked.
 	deleted = "DEL: "
 )
 
@@ -60,7 +61,8 @@ var monitorLine = lazyre.New(`^\d+\.\d{6} \[(\d+) \S+\] `)
 
 func isMonitorLine(v resp.Value) bool { return v.Kind == resp.SimpleString && monitorLine.Match(v.Str) }
 
-// isReply reports whether a command has asked for a value. In RESP3, the replies of SUBSCRIBE and its relatives are push messages.
+// isReply reports whether v is the reply to a command, as opposed to a message that the server sends unasked. In RESP3, the replies of SUBSCRIBE and
+// its relatives are push messages, and count as replies.
 func isReply(v resp.Value) bool {
 	if v.Kind == resp.Push {
 		return len(v.Elems) > 0 && bytes.HasSuffix(v.Elems[0].Str, []byte("subscribe"))
@@ -85,7 +87,7 @@ func (c *Cell) sendInMode(s Server) ([]string, error) {
 	if entered.IsError() {
 		return []string{m.enter.Command[0] + isRefused + s.Text(m.enter.Command, entered)[0]}, nil
 	}
-	if c.Column.has(tracking) && c.Row.Has(Writes) && c.keys != nil { // the call then has something to invalidate
+	if c.Column.has(tracking) && c.Row.Has(Writes) && c.keys != nil { // track the keys, for the call to invalidate
 		if _, err := conn.Do(append([]string{"EXISTS"}, c.keys...)...); err != nil {
 			return nil, err
 		}
@@ -110,7 +112,8 @@ func (c *Cell) sendInMode(s Server) ([]string, error) {
 	return lines, nil
 }
 
-// callInMode sends the call, and returns what arrives for it. Replies are on afterwards, so that the fence gets one.
+// callInMode sends the call, and returns what arrives for it. In the silent mode, it turns replies on again after the call, so that the fence is
+// answered.
 func (c *Cell) callInMode(conn *client.Conn) (received []resp.Value, err error) {
 	commands, resume := [][]string{c.Call}, repliesOn
 	switch {
@@ -134,8 +137,8 @@ func (c *Cell) callInMode(conn *client.Conn) (received []resp.Value, err error) 
 	return received, err
 }
 
-// untilFence sends commands and the fence, and returns what arrives before the reply to that. A mode may refuse or queue the fence, so the
-// replies are counted too.
+// untilFence sends commands and then the fence, and returns what arrives before the fence's reply. A mode may refuse or queue the fence, whose reply
+// then cannot be recognized, so untilFence also counts the replies.
 func (c *Cell) untilFence(conn *client.Conn, commands ...[]string) (received []resp.Value, err error) {
 	var request []byte
 	due := 0
@@ -154,7 +157,7 @@ func (c *Cell) untilFence(conn *client.Conn, commands ...[]string) (received []r
 			return nil, err
 		case isMonitorLine(v) && bytes.HasSuffix(v.Str, []byte(strconv.Quote(fence[1]))):
 			continue
-		case v.IsError() && len(commands) == 1 && len(received) == 0: // it stands for all confirmations
+		case v.IsError() && len(commands) == 1 && len(received) == 0: // one error replaces all confirmations
 			due = 1
 		case isReply(v):
 			due--
@@ -166,7 +169,7 @@ func (c *Cell) untilFence(conn *client.Conn, commands ...[]string) (received []r
 	}
 }
 
-// linesInMode returns the text of what has arrived for the call, in its order.
+// linesInMode returns the text of what has arrived for the call, in the order of arrival.
 func (c *Cell) linesInMode(s Server, received []resp.Value) (lines []string) {
 	replied := false
 	for _, v := range received {
@@ -198,7 +201,7 @@ func ownLines(lines []string) []string {
 	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return strings.HasPrefix(line, also) || strings.HasPrefix(line, deleted) })
 }
 
-// kindOfLine says in words what the first of some lines of an answer shows.
+// kindOfLine describes the first of lines in words, such as "a push message", for the name of a cause.
 func kindOfLine(lines []string) string {
 	switch {
 	case len(lines) == 0:
@@ -215,8 +218,9 @@ func kindOfLine(lines []string) string {
 	return "a reply"
 }
 
-// blame returns the command that two answers in the mode differ for, and the lines to name the difference by. That is the mode's own
-// unless the call gets a wrong reply of its own, so that a mode which is missing or ignored does not make a cause of every command.
+// blame returns the command to blame for two different answers in the mode, and the lines by which to name the difference. It blames the mode's
+// command, such as MONITOR, unless the reply to the call itself is wrong. Otherwise a server that lacks or ignores a mode would get one cause for
+// every command.
 func (m *mode) blame(command string, want, got []string) (_ string, wanted, given []string) {
 	if refusal, refused := strings.CutPrefix(got[0], m.enter.Command[0]+isRefused); refused {
 		return m.command, []string{cmp.Or(m.enter.Reply, "*3")}, []string{refusal}

@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// In a [ReadsBack] row, each call stores a value. The cell then reads, dumps and deletes its key. Unless the call is refused, its answer
-// has those replies too, and each of their lines begins with the command.
+// In a [ReadsBack] row, each call stores a value. The cell then reads, dumps and deletes its key. Unless the call is refused, the cell's answer has
+// those replies too, each line prefixed with its command, as in "GET: ".
 
 // readers has the commands that go through a whole value of each type.
 var readers = map[string][][]string{
@@ -22,12 +22,13 @@ var readers = map[string][][]string{
 	"stream":     {{"XINFO", "STREAM", Key, "FULL"}, {"XREVRANGE", Key, "+", "-"}},
 }
 
-// readsBack reports whether the cell does so. In a transaction, a script or a mode it only sends its call.
+// readsBack reports whether the cell reads, dumps and deletes its key after the call. In a transaction, a script or a mode, a cell only sends its
+// call.
 func (c *Cell) readsBack() bool {
 	return c.Row.Has(ReadsBack) && c.keys != nil && !c.Column.has(inMulti|inScript|anyMode)
 }
 
-// afterCall returns the commands with which the cell reads back.
+// afterCall returns the commands that read, dump and delete the cell's key after the call. It returns nil if the cell does not read back.
 func (c *Cell) afterCall() (commands [][]string) {
 	if !c.readsBack() {
 		return nil
@@ -40,7 +41,7 @@ func (c *Cell) afterCall() (commands [][]string) {
 	return commands
 }
 
-// readBackLines returns the answer that the replies to the call and to [Cell.afterCall] make.
+// readBackLines returns the cell's answer. replies has the reply to the call, followed by the replies to the commands of [Cell.afterCall].
 func (c *Cell) readBackLines(s Server, replies []resp.Value) []string {
 	lines := c.text(s, replies[0])
 	if replies[0].IsError() {

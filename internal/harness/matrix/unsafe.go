@@ -7,14 +7,14 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// A crash ends a row, and the judge repeats the sheet several times for it. An [Unsafe] row may have dozens of calls that every build
-// fails on, so those are found beforehand and held back.
+// A crash ends a row, and makes the judge repeat the sheet several times. An [Unsafe] row may have dozens of calls on which every build fails, so
+// those calls are found beforehand and held back.
 
 // Trial is a server on which the cells of [Unsafe] rows are tried.
 type Trial interface {
 	// Configure sends a command with which the sheet changes a setting.
 	Configure(command []string)
-	// Survives reports whether send succeeds on a connection to a server that has those settings.
+	// Survives reports whether send succeeds on a connection to a server that has all settings given to Configure so far.
 	Survives(send func(*client.Conn) bool) bool
 }
 
@@ -33,8 +33,8 @@ func unsafeRow(st *scenario.Step) *Row {
 	return nil
 }
 
-// HoldFatal returns a sheet in which each call that the trial's server does not survive is a held row of its own, so that it is counted.
-// The rows that remain are no longer [Unsafe].
+// HoldFatal returns a copy of sheet that holds back each call which the trial's server does not survive. Each such call becomes a held row of its
+// own, so that it is counted. The rows with the remaining calls lose the trait [Unsafe].
 func HoldFatal(sheet *scenario.Case, t Trial) (*scenario.Case, error) {
 	s, out := SheetOf(sheet), sheet.Clone()
 	for i := range out.Sections {
@@ -65,7 +65,7 @@ func setting(st *scenario.Step) []string {
 	return append([]string{st.Words[0].String()}, arguments(st)...)
 }
 
-// splitFatal returns a held row for each fatal call, and a row with the others if there are any.
+// splitFatal returns a held row for each fatal call, and one row with the other calls if there are any.
 func (r *Row) splitFatal(cells []Cell, t Trial) (parts []*Row) {
 	fatal := map[int]bool{}
 	for i := range cells {

@@ -1,11 +1,11 @@
 package noise
 
-// Likeness says how two runs in virtual time compare in the part of an answer that is examined.
+// Likeness says how the answers of two runs in virtual time compare, in the part of the answer that is being examined.
 type Likeness int
 
 // The likenesses.
 const (
 	NoSymptom    Likeness = iota // the runs agree
-	SameSymptom                  // they differ as two builds do under the input's own seed
-	OtherSymptom                 // they differ in another way
+	SameSymptom                  // the runs differ as the two builds did under the input's own seed
+	OtherSymptom                 // the runs differ in another way
 )

@@ -20,11 +20,12 @@ var ExitMeanings = [...]string{
 
 // Ending is everything that an exit code depends on. The zero value passes.
 type Ending struct {
-	// Cases has the outcomes of all cases of a run or a merge, and Inputs those of a campaign. Either is nil if it does not apply.
-	// The table in outcome.go says which code each outcome asks for, and Policy has the flags that change that.
+	// Cases counts the outcomes of all cases of a run or a merge, and Inputs counts the outcomes of a campaign's inputs. Either is nil if it does not
+	// apply. The table in outcome.go says which code each outcome asks for, and Policy has the flags that override the table.
 	Cases, Inputs *Counts
 	Policy        Policy
-	// EmptyShard is set if a shard has got no case and no episode. It has done its part, although it has compared nothing.
+	// EmptyShard is set if a shard has got no case and no episode. Such a shard passes although it has compared nothing, because it has done its
+	// part.
 	EmptyShard bool
 	// Earlier has the codes that were given before: to the shards of a merge, or in the summary that a command has already written.
 	Earlier []int
@@ -35,7 +36,7 @@ type Ending struct {
 	Unreached bool
 	// FailedCheck is set if a command's own check has failed. For example, replay has seen the bug before its report passed.
 	FailedCheck bool
-	// UndecidedCheck is set if such a check has had no result. For example, the target lacks a command that the bug needs.
+	// UndecidedCheck is set if a command's own check has had no result. For example, the target lacks a command that is needed to replay a bug.
 	UndecidedCheck bool
 	// Incomplete is set if --max-time or a signal has left an entry of the register open, such as a case. It is also set for an invalid case
 	// file, and for any other error, such as a report that could not be written.
@@ -78,7 +79,7 @@ func (e Ending) ofComparisons() int {
 	return worst(codes)
 }
 
-// worst ranks 1 over 2, 2 over 3, and 3 over 0.
+// worst returns the most serious of some exit codes. The order is 1 (different), 2 (inconclusive), 3 (incomplete), 0 (pass).
 func worst(codes []int) int {
 	for _, code := range []int{ExitDifferent, ExitInconclusive, ExitNothing} {
 		if slices.Contains(codes, code) {
@@ -114,19 +115,20 @@ func (c Counts) ExitCode(p Policy) int {
 			asked = append(asked, Policy{p.OnlyNew, p.FailFlaky, keepsUnclear}.Exit(o))
 		}
 	}
-	ask(c.Steps, p.KeepsUnclear && proves) // otherwise such a failure is all there is to report
+	ask(c.Steps, p.KeepsUnclear && proves) // if nothing was compared, an unclear failure must count
 	ask(c.Ends, false)
-	ask(c.Facts, false) // a fact has no input that could wait
+	ask(c.Facts, false) // a fact has no input that a later campaign could rerun
 	return worst(asked)
 }
 
 // Policy holds the user's choices that bear on the exit code.
 type Policy struct {
-	// OnlyNew lets inherited and fixed faults pass.
+	// OnlyNew lets inherited and fixed failures pass (--new).
 	OnlyNew bool `json:"new,omitempty"`
-	// FailFlaky fails what passed only when it was retried.
+	// FailFlaky fails a case or an input that passed only when it was retried.
 	FailFlaky bool `json:"fail_flaky,omitempty"`
-	// KeepsUnclear lets a failure pass that [Outcome.Waits]. It is set for a campaign with a directory of bugs.
+	// KeepsUnclear lets an unclear failure pass if it can wait for a later campaign to confirm it (see [Outcome.Waits]). It is set for a campaign
+	// with a directory of bugs.
 	KeepsUnclear bool `json:"keeps_unclear,omitempty"`
 }
 
@@ -142,7 +144,7 @@ func (p Policy) Exit(o Outcome) int {
 	}
 }
 
-// Advice says that --new would turn a red run green. It is empty if it would not.
+// Advice returns a hint for the user if --new would make a failing run pass, and "" otherwise.
 func (c Counts) Advice(p Policy) string {
 	onlyNew := p
 	onlyNew.OnlyNew = true

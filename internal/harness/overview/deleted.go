@@ -1,4 +1,5 @@
 package overview
 
-// Deleted takes the place of a function's name in a list of changes without a counter, if code was deleted just before those lines.
+// Deleted stands in for the name of a function in the list of changed lines that have no coverage counter. It marks lines just before which code was
+// deleted.
 const Deleted = "(deleted)"

@@ -14,7 +14,7 @@ const (
 	BitmapLen    = 2048
 	// prefixLen is the signature and the length.
 	prefixLen = 8
-	// extAlign is what the length of an extension is a multiple of.
+	// extAlign is the alignment of extensions: the length of each is a multiple of it.
 	extAlign = 8
 )
 
@@ -23,7 +23,7 @@ var Types = []string{
 	"PING", "PONG", "MEET", "FAIL", "PUBLISH", "FAILOVER_AUTH_REQUEST", "FAILOVER_AUTH_ACK", "UPDATE", "MFSTART", "MODULE", "PUBLISHSHARD",
 }
 
-// The numbers that this package uses itself.
+// The packet types, extension types and flags that this package uses itself.
 const (
 	typePing    = 0
 	typePong    = 1
@@ -48,13 +48,14 @@ const (
 	slotList
 )
 
-// field is a part of a header, a gossip entry or an extension. Its offset counts from the start of that.
+// field is a part of a header, a gossip entry or an extension. offset counts from the start of that header, entry or extension.
 type field struct {
 	offset, size int
 	form         form
 }
 
-// fields has the fields by the word that sets them. A word with a dot belongs to the latest gossip entry or extension.
+// fields maps each word of a step to the field that the word sets. A word with a dot, such as gossip.port, sets a field of the latest gossip entry or
+// extension.
 var fields = map[string]field{
 	"sig":          {0, 4, text},
 	"totlen":       {4, 4, number},

@@ -13,20 +13,20 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/suggest"
 )
 
-// Packet is what a step sends, and what it looks at afterward.
+// Packet describes what a step sends, and which state of the receiver the step reads afterward.
 type Packet struct {
 	typ uint64
-	// words change the packet in their order.
+	// words are the step's key=value pairs that change the packet. They are applied in order.
 	words [][2]string
 	// cut is the offset at which the packet is split into two writes, or zero.
 	cut int
-	// times is how often the packet is sent, and lead the length of a packet of an unknown type before it, or zero.
+	// times is how often the packet is sent. If lead is not zero, a packet of that length and of an unknown type is sent first.
 	times, lead int
 	// Show is the view that the step reads besides CLUSTER NODES and CLUSTER INFO, or empty.
 	Show View
 }
 
-// maxSize bounds every length in a step, so that a slip cannot take all memory.
+// maxSize bounds every length in a step, so that a typo cannot take all memory.
 const maxSize = 16 << 20
 
 // Parse reads the words of a step, from the packet's type on.
@@ -97,7 +97,7 @@ func (p *Packet) Frame(s Scene) []byte {
 	return frame
 }
 
-// hasType reports whether the length that a packet announces includes its type.
+// hasType reports whether the length that a packet announces is long enough to include the header's type field.
 func (p *Packet) hasType(s Scene) bool {
 	frame, typ := p.Frame(s), fields["type"]
 	return len(frame) < prefixLen || int(readNumber(frame, "totlen")) >= typ.offset+typ.size
@@ -106,7 +106,7 @@ func (p *Packet) hasType(s Scene) bool {
 // unknownType is a type that no dialect of the bus has.
 const unknownType = 77
 
-// Writes returns all that a step sends on its link, as one or two writes. The last ends with the fence.
+// Writes returns all that a step sends on its link, as one or two writes. The last write ends with the fence.
 func (p *Packet) Writes(s Scene) [][]byte {
 	var lead []byte
 	if p.lead > 0 {
@@ -122,11 +122,11 @@ func (p *Packet) Writes(s Scene) [][]byte {
 	return [][]byte{stream[:len(lead)+p.cut], stream[len(lead)+p.cut:]}
 }
 
-// A fence is a packet of a version that does not exist, which a node counts and drops. The count shows that the link has outlived the
-// packet before it.
+// A fence is a packet with a protocol version that does not exist, which a node counts and drops. It follows a step's packet, so a rise in its count
+// shows that the node has kept the link open.
 type fence struct {
 	typ uint64
-	// counter is the name of its type in CLUSTER INFO.
+	// counter is the name under which CLUSTER INFO counts the fence's type.
 	counter string
 }
 
@@ -142,9 +142,9 @@ func (p *Packet) fence() fence {
 type builder struct {
 	scene  Scene
 	packet []byte
-	// latest has the offsets of the latest gossip entry and extension, by the word that appends them.
+	// latest has the offsets of the latest gossip entry and the latest extension, under the keys "gossip" and "ext".
 	latest map[string]int
-	// announced is set once a word has given the packet's length.
+	// announced is set once the word totlen has given the packet's length. Otherwise the header gets the true length.
 	announced bool
 	// sent is how many bytes are sent, or zero for all.
 	sent int
@@ -229,7 +229,7 @@ func (b *builder) resize(value string) error {
 		return err
 	}
 	b.packet = append(b.packet, make([]byte, max(0, size-len(b.packet)))...)[:size]
-	clear(b.latest) // they may be gone
+	clear(b.latest) // the latest entry or extension may have been cut off
 	return nil
 }
 
@@ -254,7 +254,7 @@ func (b *builder) set(key, value string) error {
 	}
 	content, err := b.encode(f.form, f.size, value)
 	if f.size == IPLen {
-		clear(b.packet[f.offset:][:f.size]) // an id, in contrast, keeps the bytes that make it new
+		clear(b.packet[f.offset:][:f.size]) // an id is not cleared: its tail is unique to the step
 	}
 	copy(b.packet[f.offset:], content)
 	b.announced = b.announced || key == "totlen"
@@ -278,7 +278,7 @@ func (b *builder) encode(f form, size int, value string) ([]byte, error) {
 	}
 	value = b.scene.expand(value)
 	for _, m := range repeated.FindAllStringSubmatch(value, -1) {
-		n, _ := strconv.Atoi(m[2]) // the pattern limits its digits
+		n, _ := strconv.Atoi(m[2]) // the pattern allows at most 7 digits
 		if value = strings.Replace(value, m[0], strings.Repeat(m[1], n), 1); len(value) > maxSize {
 			break
 		}

@@ -5,14 +5,16 @@ import (
 	"strings"
 )
 
-// Scene is what surrounds the packet of one step.
+// Scene has what the packet of one step depends on besides the step's words: the peer, and the number from which the step's node ids are made.
 type Scene struct {
 	// Peer is the id of a master that the receiver knows, and PeerPort and PeerBusPort are its ports.
 	Peer                  string
 	PeerPort, PeerBusPort uint16
-	// Number counts the steps of a case, from 1. It gives each step new ids, because a node refuses an id that it has forgotten for a minute.
+	// Number counts the steps of a case, from 1. It gives each step new ids, because after CLUSTER FORGET a node refuses the forgotten id for a
+	// minute.
 	Number int
-	// NoSecret leaves Redis's internal secret out of the packet. To a node of another dialect, that extension means something else.
+	// NoSecret leaves Redis's internal secret out of the packet. To a node of another dialect, such as Valkey, that extension's type means something
+	// else.
 	NoSecret bool
 }
 
@@ -44,10 +46,11 @@ var placeholders = []string{sender, other, stranger, shard, secret}
 
 // value returns the 40 bytes of a placeholder.
 func (s Scene) value(placeholder string) string {
-	if placeholder == secret { // the smallest secret wins, so each must be below a random one and the earlier ones
+	if placeholder == secret { // the smallest secret wins, so each is below any random or earlier one
 		return fmt.Sprintf("+%039d", 999_999-s.Number)
 	}
-	// The leading zeros keep an id below the receiver's, which decides who leaves a collision of epochs.
+	// The leading zeros keep an id below the receiver's id. The order of two ids decides which node takes a new epoch when their config epochs
+	// collide.
 	kind := map[string]string{sender: "a", other: "b", stranger: "c", shard: "d"}[placeholder]
 	return fmt.Sprintf("%033d%s%06d", 0, kind, s.Number)
 }
@@ -86,7 +89,7 @@ func header(typ uint64, id string, epoch uint64, port, busPort uint16) []byte {
 	return b
 }
 
-// withGossip appends an entry about a master to a packet, and counts it.
+// withGossip appends a gossip entry about a master to a packet, and increments the header's count of entries.
 func withGossip(packet []byte, id string) []byte {
 	entry := make([]byte, GossipLen)
 	putText(entry, "gossip.id", id)

@@ -20,9 +20,9 @@ const Verb = "inject"
 
 // The folders of the sheets in a checkout.
 const (
-	// SafeDir has the packets that Redis survives, with its answers.
+	// SafeDir has the packets that Redis survives, with Redis's answers.
 	SafeDir = "cases/" + area
-	// UnsafeDir has the other packets. The expected block of each says what Redis does.
+	// UnsafeDir has the packets that are unsafe for Redis. The expected block of each step says what Redis does with the packet.
 	UnsafeDir = "internal/harness/packetmatrix/unsafe"
 	area      = "packets"
 )
@@ -34,7 +34,7 @@ const (
 	Corrupts    = "corrupts its state"
 )
 
-// BugWord begins that line.
+// BugWord begins the line of an unsafe packet's expected block that names a row in the table of bugs.
 const BugWord = "bug "
 
 // BugOf returns the row in the table of bugs that is recorded for an unsafe packet, or "".
@@ -52,7 +52,7 @@ func IsStep(st *scenario.Step) bool {
 	return len(st.Words) > 2 && len(st.Words[0].Parts) == 1 && st.Words[0].Parts[0].Lit == Verb
 }
 
-// IsSheet reports whether a case has such a step.
+// IsSheet reports whether a case has a step that sends a packet of the matrix.
 func IsSheet(c *scenario.Case) bool { return slices.ContainsFunc(c.StepList(), IsStep) }
 
 // Of returns the name of the node that gets the packet of a step, and the packet. The words are those after the verb.
@@ -77,7 +77,7 @@ func Safe() ([]*scenario.Case, error) { return load(cases.FS, area, area+"/") }
 //go:embed unsafe
 var unsafeSheets embed.FS
 
-// Unsafe returns the other built-in sheets, which belong to the unsafe profile.
+// Unsafe returns the built-in sheets whose packets are unsafe for Redis. They belong to the unsafe profile.
 func Unsafe() ([]*scenario.Case, error) {
 	return load(unsafeSheets, "unsafe", profile.Unsafe+"/"+area+"_")
 }
@@ -93,7 +93,7 @@ var recorded = sync.OnceValue(func() map[string][]string {
 	safe, safeErr := Safe()
 	unsafe, unsafeErr := Unsafe()
 	if err := errors.Join(safeErr, unsafeErr); err != nil {
-		panic("packetmatrix: " + err.Error()) // they are embedded
+		panic("packetmatrix: " + err.Error()) // the sheets are embedded, so this is our bug
 	}
 	harms := map[string][]string{}
 	for _, sheet := range slices.Concat(safe, unsafe) {
@@ -130,7 +130,7 @@ func Packets(sheet *scenario.Case) []*scenario.Step {
 	return slices.DeleteFunc(sheet.StepList(), func(st *scenario.Step) bool { return !IsStep(st) })
 }
 
-// Only returns a sheet with its set-up and some of its packets. The steps keep their lines.
+// Only returns a copy of a sheet with its set-up and only the given packets. The steps keep their line numbers.
 func Only(sheet *scenario.Case, packets ...*scenario.Step) *scenario.Case {
 	out := *sheet
 	out.Sections = nil

@@ -15,16 +15,16 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// View is a further part of the receiver's state that a step reads.
+// View is a part of the receiver's state that a step reads in addition to CLUSTER NODES and CLUSTER INFO.
 type View string
 
 // The views.
 const (
-	// Conf is nodes.conf, which alone has node names, shard ids and TLS ports.
+	// Conf is nodes.conf, the only view that shows node names, shard ids and TLS ports.
 	Conf View = "conf"
-	// Shards is CLUSTER SHARDS, which alone has replication offsets.
+	// Shards is CLUSTER SHARDS, the only view that shows replication offsets.
 	Shards View = "shards"
-	// Pong is the receiver's next PONG, which alone has its secret and the nodes that it has forgotten.
+	// Pong is the receiver's next PONG, the only view that shows the receiver's secret and the nodes that it has forgotten.
 	Pong View = "pong"
 	// Messages is what the connection [Subscriber] has received.
 	Messages View = "messages"
@@ -69,7 +69,7 @@ func (st *State) nodes() map[string]map[string]string {
 	return all
 }
 
-// addOffsets finds the nodes in a reply to CLUSTER SHARDS, and adds their replication offsets to their fields.
+// addOffsets finds the nodes in a reply to CLUSTER SHARDS, and adds their replication offsets to the fields in nodes.
 func addOffsets(nodes map[string]map[string]string, v resp.Value) {
 	var node map[string]string
 	for i, e := range v.Elems {
@@ -95,7 +95,8 @@ func (s Scene) Strangers(after *State) (ids []string) {
 	return ids
 }
 
-// Changes returns the answer of a step: a line "| NAME:VALUE" for its link, and one for each value that the packet has changed.
+// Changes returns the answer of a step, as lines of the form "| NAME:VALUE". The first line says whether the link was kept, and each other line has a
+// value that the packet has changed.
 func (s Scene) Changes(p *Packet, before, after *State) (lines []string) {
 	add := func(name, value string) { lines = append(lines, "| "+name+":"+brief(s.fold(value))) }
 	addCounts(add, p.fence(), p.hasType(s), infoFields(before.Info), infoFields(after.Info))
@@ -104,7 +105,7 @@ func (s Scene) Changes(p *Packet, before, after *State) (lines []string) {
 	for _, run := range messageRuns(after.Messages) {
 		add("message", run)
 	}
-	slices.SortStableFunc(lines[1:], func(a, b string) int { return strings.Compare(nameIn(a), nameIn(b)) }) // hash tables order some
+	slices.SortStableFunc(lines[1:], func(a, b string) int { return strings.Compare(nameIn(a), nameIn(b)) }) // some come in hash table order
 	return lines
 }
 
@@ -122,8 +123,8 @@ func infoFields(info string) map[string]string {
 	return values
 }
 
-// addCounts adds the changes in CLUSTER INFO. Of the packets that the receiver sends, only a PONG is an answer; timers send the others.
-// Redis counts a packet without a type under whatever its buffer holds, so that count is left out.
+// addCounts adds the changes in CLUSTER INFO. Of the packets that the receiver sends, only PONGs are counted, because timers send the other types. If
+// a packet is too short to have a type (hasType is false), Redis counts it under whatever type its buffer holds, so that count is left out.
 func addCounts(add func(name, value string), f fence, hasType bool, before, after map[string]string) {
 	const prefix = "cluster_stats_messages_"
 	rise := func(counter string) int {
@@ -159,7 +160,7 @@ func (s Scene) addNodes(add func(name, value string), before, after map[string]m
 	for id, node := range after {
 		name, old := s.nameOf(id, node), before[id]
 		if old == nil {
-			old = map[string]string{"master": "-", "epoch": "0", "offset": "0", "tls-port": "0", "shard-id": node["shard-id"]} // it is random
+			old = map[string]string{"master": "-", "epoch": "0", "offset": "0", "tls-port": "0", "shard-id": node["shard-id"]} // a new shard id is random
 		}
 		for field, value := range node {
 			if value != old[field] {
@@ -173,7 +174,8 @@ func (s Scene) addNodes(add func(name, value string), before, after map[string]m
 	}
 }
 
-// nameOf returns what an answer calls a node. A node in a handshake has a random id.
+// nameOf returns the name by which an answer refers to a node, such as "sender" or "peer". Any other node is "new", because a node in a handshake has
+// a random id.
 func (s Scene) nameOf(id string, node map[string]string) string {
 	switch folded := s.fold(id); {
 	case folded != id:
@@ -186,7 +188,8 @@ func (s Scene) nameOf(id string, node map[string]string) string {
 	return "new"
 }
 
-// addExtensions adds what a PONG shows of the packet: another secret, and how long the nodes of the scene stay forgotten.
+// addExtensions adds the effects of the packet that only the extensions of a PONG show: a changed secret, and how long the nodes of the scene stay
+// forgotten.
 func (s Scene) addExtensions(add func(name, value string), before, after []byte) {
 	var oldSecret string
 	for typ, payload := range extensions(before) {
@@ -223,7 +226,7 @@ func extensions(pong []byte) iter.Seq2[uint64, []byte] {
 	}
 }
 
-// roughly returns a time to live, which counts down, to the nearest thousand seconds.
+// roughly rounds a time to live to the nearest thousand seconds, because the exact value counts down.
 func roughly(ttl []byte) string {
 	var seconds uint64
 	for _, b := range ttl {
@@ -254,7 +257,7 @@ func messageRuns(messages []resp.Value) (lines []string) {
 // maxShown is the length above which a value is shown by its length and its checksum.
 const maxShown = 120
 
-// brief returns a value as a line of an answer can hold it.
+// brief returns a value in a form that fits on one line of an answer: quoted if it has awkward bytes, and as a length and a checksum if it is long.
 func brief(value string) string {
 	switch {
 	case len(value) > maxShown:
@@ -265,7 +268,7 @@ func brief(value string) string {
 	return value
 }
 
-// ReadPong reads packets from a link up to the first PONG, and returns that.
+// ReadPong reads packets from a link up to the first PONG, and returns that PONG.
 func ReadPong(link io.Reader) ([]byte, error) {
 	for {
 		packet := make([]byte, HeaderLen)

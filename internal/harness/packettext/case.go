@@ -10,11 +10,11 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// MaxFrames is how many packets of an input get a step of their own. The rest is sent at once.
+// MaxFrames limits the steps that send one input. Each packet gets its own step, and the last allowed step sends all remaining bytes at once.
 const MaxFrames = 64
 
-// Case returns the text of a case that sends an input to the target alone: first as a stranger, and then as a node that the
-// target has met, because servers read more of a known sender's packet. comment heads the case.
+// Case returns the text of a case that sends an input to the target alone: first as a stranger, and then as a node that the target has met, because
+// servers read more of a known sender's packet. comment becomes the first line of the case.
 func Case(comment string, input []byte) []byte {
 	var b bytes.Buffer
 	step := func(text, answer string) { fmt.Fprintf(&b, "%s\n----\n%s\n\n", text, answer) }
@@ -50,13 +50,14 @@ func Case(comment string, input []byte) []byte {
 	return append(bytes.TrimRight(b.Bytes(), "\n"), '\n')
 }
 
-// Absolute returns the words and lines of a send step for these bytes that set every field, and so do not depend on the puppet.
+// Absolute returns the words and lines of a send step that produces frame. The words set every field, so the step does not depend on the puppet that
+// sends it.
 func Absolute(frame []byte) string {
 	words, lines := spell(bus.Detect(frame), nil, frame)
 	return strings.Join(slices.Insert(lines, 0, strings.Join(words, " ")), "\n")
 }
 
-// CaseOfFault returns the case that shows a fault of the code that slotdiff shares with the bundled node.
+// CaseOfFault returns the case that reproduces a bug in the code that slotdiff shares with the bundled node.
 func CaseOfFault(f guard.Finding) []byte {
 	if f.Case != nil {
 		return f.Case

@@ -8,12 +8,13 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Explain says what some bytes are, and which field is wrong: "MODULE of 2265 bytes; module at offset 2256: 9 bytes of 13; rule module-short".
+// Explain describes a frame in one line, and says which field is wrong. For example: "MODULE of 2265 bytes; module at offset 2256: 9 bytes of 13;
+// rule module-short".
 func Explain(frame []byte) string {
 	d, name := bus.Detect(frame), "a frame"
 	if bus.IsLight(frame) {
 		name = "light " + bus.View(frame).BaseType().String()
-	} else if len(frame) >= bus.LightHeaderLen { // both headers have the type in that part
+	} else if len(frame) >= bus.LightHeaderLen { // the full header has its type within those bytes too
 		name = bus.View(frame).Type().String()
 	}
 	text := fmt.Sprintf("%s of %d bytes", name, len(frame))

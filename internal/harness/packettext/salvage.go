@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// salvage returns the packet that is closest to a frame which does not parse: it has the frame's header, whose lengths and counts may be wrong, and
-// as much of its body as is there. The template completes a header that is cut short. salvage returns nil if the codec fails.
+// salvage returns the packet that is closest to a frame which does not parse. The packet has the frame's header, whose lengths and counts may be
+// wrong, and as much of the body as the frame has. tmpl completes a header that is cut short. salvage returns nil if the codec fails.
 func salvage(d bus.Dialect, tmpl bus.Header, frame []byte) *bus.Packet {
 	padding := (&bus.Packet{Header: tmpl}).Seal().Header.Append(nil)
 	v := bus.View(slices.Concat(frame, padding[min(len(frame), bus.HeaderLen):]))
@@ -27,10 +27,11 @@ func salvage(d bus.Dialect, tmpl bus.Header, frame []byte) *bus.Packet {
 	return p
 }
 
-// lengthFields has, for the bodies that end in text, where its length is in the body.
+// lengthFields has, for each type whose body ends in text, the offset in the body of the field with that text's length.
 var lengthFields = map[bus.Type]int{bus.TypePublish: 4, bus.TypePublishShard: 4, bus.TypeModule: 8}
 
-// mend returns a copy of a frame whose body fits its type, and what follows the gossip.
+// mend returns a copy of a frame that is changed so that it parses: the body has the size and the lengths that the type asks for. For a type with
+// gossip, rest has the bytes after the gossip entries.
 func mend(v bus.View) (mended bus.View, rest []byte) {
 	if v.Type().Gossips() {
 		end := bus.HeaderLen + v.Entries()*bus.GossipLen
@@ -58,7 +59,7 @@ func mend(v bus.View) (mended bus.View, rest []byte) {
 	return mended, nil
 }
 
-// extensionsIn cuts bytes into extensions. One whose length is impossible gets all that is left.
+// extensionsIn cuts bytes into extensions. An extension with an impossible length gets all remaining bytes.
 func extensionsIn(b []byte) (exts []bus.Extension) {
 	be := binary.BigEndian
 	for len(b) >= bus.ExtHeaderLen {

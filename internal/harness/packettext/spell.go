@@ -1,5 +1,5 @@
-// Package packettext writes bus packets for people, whether they are valid or not: as the steps of a case that send exactly their bytes, and as
-// a line that says what they are. The text form of valid packets is left to wire/bus.
+// Package packettext turns bus packets, valid or not, into text for people: either the steps of a case that send exactly the same bytes, or one line
+// that says what a packet is. The text form of valid packets is left to wire/bus.
 package packettext
 
 import (
@@ -14,8 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Spell returns the words and lines of a send step that produce exactly these bytes from a puppet's template. A damaged packet has its own type
-// and fields, so that only what no field can express is left to raw@, truncate and append.
+// Spell returns the words and lines of a send step that produces exactly frame, given a puppet whose header template is tmpl. Even a damaged packet
+// is spelled with its own type and fields. Only what no field can express is left to the words raw@, truncate and append.
 func Spell(d bus.Dialect, tmpl bus.Header, frame []byte) (words, lines []string) {
 	return spell(d, &tmpl, frame)
 }
@@ -42,7 +42,7 @@ func spell(d bus.Dialect, template *bus.Header, frame []byte) (words, lines []st
 	}
 	var built []byte
 	fault := guard.Parsing.Do(frame, func() { built, err = bus.Build(tmpl, words, lines) })
-	if fault != nil || err != nil { // the codec does not read its own text
+	if fault != nil || err != nil { // the codec cannot read back its own text
 		return inHex(frame), nil
 	}
 	return append(words, patches(built, frame)...), lines
@@ -53,8 +53,8 @@ func inHex(frame []byte) []string {
 	return []string{"PING", "truncate=0", "append=" + hex.EncodeToString(frame)}
 }
 
-// spellPacket returns the text form of a packet, without the fields that the template has too unless all is set. Patches must add
-// what needs quotes. frame has the bytes that p comes from.
+// spellPacket returns the text form of p. Unless all is set, it leaves out the fields that are the same in tmpl. It also leaves out the text fields
+// that would need quotes, which the caller must add with patches. frame has the bytes that p was parsed from.
 func spellPacket(d bus.Dialect, tmpl bus.Header, p *bus.Packet, frame []byte, all bool) (words, lines []string) {
 	keepPlain(p.Sender[:], tmpl.Sender[:])
 	keepPlain(p.ReplicaOf[:], tmpl.ReplicaOf[:])
@@ -85,7 +85,7 @@ func spellPacket(d bus.Dialect, tmpl bus.Header, p *bus.Packet, frame []byte, al
 // plain matches a field of text that needs no quotes in a case.
 var plain = lazyre.New(`^([0-9a-zA-Z.:][0-9a-zA-Z.:-]*)?\x00*$`)
 
-// keepPlain replaces a field that is not plain.
+// keepPlain overwrites field with other, unless field can be written without quotes.
 func keepPlain(field, other []byte) {
 	if !plain.Match(field) {
 		copy(field, other)
@@ -126,7 +126,7 @@ func patches(have, want []byte) (words []string) {
 			continue
 		}
 		end, last := i+1, i+1
-		for end < len(have) && end-last < 8 && !unchangedAddress(end) { // the puppet fills in its ports
+		for end < len(have) && end-last < 8 && !unchangedAddress(end) { // the puppet fills in its own ports
 			if have[end] != want[end] {
 				last = end + 1
 			}

@@ -5,11 +5,11 @@ import (
 	"math"
 )
 
-// types is above the number of every type of value that a server has had so far.
+// types is greater than the RDB type number of every kind of value that a server has had so far.
 const types = 32
 
-// Damaged returns the payloads that differ from p in one place, each once. They have p's version and a valid checksum, so a server gets
-// as far as parsing their values. The first byte becomes each type, so that the parsers of older encodings get a turn too.
+// Damaged returns the distinct payloads that differ from p in one place. They have p's version and a valid checksum, so that a server gets as far as
+// parsing the value. The first byte, which is the RDB type, takes every type number, so that the parsers of older encodings are tested too.
 func (p Payload) Damaged() (out []Payload) {
 	seen := map[string]bool{p.Body: true}
 	for at := range len(p.Body) {
@@ -22,7 +22,7 @@ func (p Payload) Damaged() (out []Payload) {
 	return out
 }
 
-// replacements returns what takes the place of the byte at an offset.
+// replacements returns the byte strings that Damaged puts in the place of byte b at offset at.
 func replacements(at int, b byte) (out []string) {
 	if at == 0 {
 		for t := range byte(types) {
@@ -33,7 +33,7 @@ func replacements(at int, b byte) (out []string) {
 	for _, other := range []byte{b + 1, b - 1, 0, 0x7f, 0xff} {
 		out = append(out, string([]byte{other}))
 	}
-	if b <= maxShortLength { // only a parser knows whether the byte is a length
+	if b <= maxShortLength { // the byte may be a length; only a parser could tell
 		out = append(out, longLength(math.MaxInt64), longLength(1<<63+uint64(b)))
 	}
 	return out

@@ -1,6 +1,6 @@
-// Package refkind says what a target is compared with. That decides who may excuse a failure, and how the judge confirms one.
+// Package refkind says what a target is compared with. The kind of reference decides who may excuse a failure, and how the judge confirms a failure.
 //
-// Released types keep a boolean named OnlyNew. Convert it where it enters unreleased code: with [Of] for cases, and with
+// Released types keep a boolean named OnlyNew. Convert that boolean to a [Kind] where it enters unreleased code: with [Of] for cases, and with
 // [OfFuzzer] for a campaign.
 package refkind
 
@@ -15,15 +15,16 @@ type Kind int
 const (
 	// None means that the target runs alone. It must survive, and agree with itself.
 	None Kind = iota
-	// Recorded means that the answers stored in the cases stand for the reference. No input can be rerun on it.
+	// Recorded means that the answers stored in the cases stand for the reference. No input can be rerun on such a reference.
 	Recorded
 	// Trusted means a live server whose answers are right, apart from its documented bugs.
 	Trusted
-	// OtherBuild means a live build of the target, as with --new. No version or recording decides, and only what is new fails.
+	// OtherBuild means another live build of the target, as with --new. No version or recording decides, and only a failure that is new in the target
+	// counts.
 	OtherBuild
 )
 
-// Of returns the kind of a driver that is the reference of cases. A nil driver leaves their recorded answers.
+// Of returns the kind of reference for a run of cases. With a nil driver, the reference is the recorded answers of the cases.
 func Of(reference oracle.Driver, onlyNew bool) Kind {
 	if reference == nil && !onlyNew {
 		return Recorded
@@ -31,7 +32,7 @@ func Of(reference oracle.Driver, onlyNew bool) Kind {
 	return OfLive(onlyNew)
 }
 
-// OfFuzzer returns the kind of a driver that is the reference of generated inputs. Those have no recording, so a nil driver leaves none.
+// OfFuzzer returns the kind of reference for generated inputs. Those have no recorded answers, so a nil driver means that there is no reference.
 func OfFuzzer(reference oracle.Driver, onlyNew bool) Kind {
 	if reference == nil && !onlyNew {
 		return None
@@ -39,7 +40,7 @@ func OfFuzzer(reference oracle.Driver, onlyNew bool) Kind {
 	return OfLive(onlyNew)
 }
 
-// OfStored returns the kind that a summary records. reference is nil if no live one has run.
+// OfStored returns the kind that a summary records. reference is nil if no live reference has run.
 func OfStored(reference *oracle.Identity, p outcome.Policy) Kind {
 	if reference == nil && !p.OnlyNew {
 		return Recorded

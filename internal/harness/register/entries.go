@@ -8,13 +8,13 @@ import (
 // Kind says what an [Entry] stands for.
 type Kind string
 
-// The kinds of entry. A run plans its cases and episodes, and comes across the others.
+// The kinds of entry. Cases and episodes are planned in advance. The other kinds arise during a run.
 const (
 	KindCase    Kind = "case"
 	KindEpisode Kind = "episode"
-	// KindTrial is the rest of a case that has a result: its later steps, or the reruns that a difference needs.
+	// KindTrial is the work that remains for a case which already has a result: the case's later steps, or the reruns that a difference needs.
 	KindTrial Kind = "trial"
-	// KindCounter is a counter that differs between two builds in a case, and has not been tried.
+	// KindCounter is a counter that differs between two builds in a case, and has not had its trial.
 	KindCounter Kind = "counter"
 	// KindFailure is a crash, a hang or a sanitizer's report that no ruling covers.
 	KindFailure Kind = "failure"
@@ -26,7 +26,7 @@ const (
 type Entry struct {
 	// Kind is empty in a public summary, which must not say where a server has crashed.
 	Kind Kind `json:"kind,omitempty"`
-	// Input names what must run again to close the entry: a case, or the fuzzer of an episode. A failure may have a probe, or nothing.
+	// Input names what must run again to close the entry: a case, or the fuzzer of an episode. For a failure, it may also name a probe, or be empty.
 	Input string `json:"input,omitempty"`
 	// Detail tells the entries of one input apart: the mode of a case, the number of an episode, or the signature of a failure.
 	Detail string `json:"detail,omitempty"`
@@ -39,14 +39,14 @@ type Entries struct {
 	open []Entry
 }
 
-// Open adds an entry. One that is opened twice, as a case is with --times, must be closed twice.
+// Open adds an entry. An entry that is opened twice, as a case is with --times, must be closed twice.
 func (l *Entries) Open(e Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.open = append(l.open, e)
 }
 
-// CloseEntry is for package judge.
+// CloseEntry closes an entry. Only package judge may call it, so that nothing is closed without an outcome.
 func (l *Entries) CloseEntry(e Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package waittimes knows how long Redis has needed in the steps of the built-in cases that wait for something. The runner derives its
-// limits from that, and internal/tools/recordwaits writes it.
+// Package waittimes has a table of how long Redis took in those steps of the built-in cases that wait for something. The runner derives its time
+// limits from the table, and internal/tools/recordwaits writes the table.
 package waittimes
 
 import (
@@ -40,8 +40,8 @@ var table = sync.OnceValue(func() map[string]map[string]time.Duration {
 	return out
 })
 
-// Of returns Redis's times by the line of their step. It has none for a user's case, and none from the first step on that has changed since
-// they were recorded.
+// Of returns how long Redis took in each waiting step of c, by the step's line number. There are no times for a user's case. If a step has changed
+// since the recording, neither that step nor any later step has a time.
 func Of(c *scenario.Case) map[int]time.Duration {
 	times := table()[c.Name()]
 	if times == nil || c.Loose {
@@ -56,7 +56,7 @@ func Of(c *scenario.Case) map[int]time.Duration {
 	return out
 }
 
-// Line returns the line of the table for a case with these times, by the line of their step. They are rounded to seconds.
+// Line returns the table's line for a case. times has the duration of each wait by the step's line number, and is rounded to seconds.
 func Line(c *scenario.Case, times map[int]time.Duration) string {
 	out, keyOf := c.Name(), keys(c)
 	for _, st := range c.Steps() {
@@ -67,7 +67,8 @@ func Line(c *scenario.Case, times map[int]time.Duration) string {
 	return out + "\n"
 }
 
-// keys returns, by line, a hash of each step together with all those before it.
+// keys returns a key for each step, by line number. A key is a hash of the step and all steps before it, so editing a step invalidates the times from
+// there on.
 func keys(c *scenario.Case) map[int]string {
 	const size = 4
 	out, h := map[int]string{}, sha256.New()
