@@ -17,22 +17,25 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/portion"
 )
 
-// In a gate, an episode has a fixed amount of work: the packets of its seed, and its portion of the unsafe cases and of the tour.
+// In a gate, an episode has a fixed amount of work: the packets of its seed, and its portion of the unsafe cases and of the tour, which sends every
+// known packet to a node in every role.
 
-// generatedInGate is the number of generated episodes that both sides get in each. They have about 5,000 packets.
+// generatedInGate is the number of generated episodes that both sides get in each episode of a gate. Together they have about 5,000 packets.
 const generatedInGate = 8
 
 // gate is what an engine has only in a gate.
 type gate struct {
-	// episodes is their number over all shards.
+	// episodes is the number of the gate's episodes in all shards together.
 	episodes uint64
-	// unsafe has the whole profile, with the cases that send only commands.
+	// unsafe has all cases of the unsafe profile, including those that send only commands.
 	unsafe []*scenario.Case
-	// holds adds the packets that break other servers than Redis 8.6 to those of the baseline.
+	// holds lists the packets that generated episodes leave out: those that the baseline holds back, and those that break a server other than Redis
+	// 8.6.
 	holds *quirks.List
 }
 
-// openGate leaves the known bugs of all servers out of the generated episodes. The known inputs try them, if perhaps in another shard.
+// openGate prepares the engine for a gate. It leaves the known bugs of all servers out of the generated episodes, because the unsafe cases try those
+// bugs, although perhaps in another shard.
 func (e *Engine) openGate(episodes uint64) error {
 	packets, err := e.quirks.Cases()
 	if err != nil {
@@ -61,9 +64,10 @@ func (e *Engine) sendsNoPackets() bool {
 	return e.gate != nil && (e.env.Server.Lacks | e.env.Reference.Lacks).Has(feature.Bus)
 }
 
-// beginInGate is [Engine.Begin]. The unsafe cases outlast it, because it takes many seconds to see a hang.
+// beginInGate is [Engine.Begin] for a gate. The unsafe cases keep running after it has returned, because seeing a hang takes many seconds.
 func (e *Engine) beginInGate(ctx context.Context, b *batch) (wait func() (campaign.Stats, error)) {
-	// New servers take two seconds each. After one crash they would for the rest of the gate, although the search soon avoids its trigger.
+	// After a crash, the engine starts new servers for every run, which takes two seconds each. Reset that here: it would otherwise last for the rest
+	// of the gate, although the search soon avoids the trigger of the crash.
 	e.corrupts.Store(false)
 	var ofCases, alone []result
 	b.pending.Go(func() {
@@ -94,8 +98,8 @@ func (e *Engine) beginInGate(ctx context.Context, b *batch) (wait func() (campai
 	}
 }
 
-// sendAlone runs a solo episode. In the gate's first episode, the sweep and the unsafe part of the matrix come before it; the safe part is
-// among the gate's cases.
+// sendAlone runs a solo episode, which goes to the target alone. The gate's first episode also runs the sweep and the unsafe part of the packet
+// matrix. The safe part is among the gate's cases.
 func (e *Engine) sendAlone(ctx context.Context, b *batch) (results []result) {
 	if len(e.solos) == 0 {
 		return nil
@@ -107,7 +111,7 @@ func (e *Engine) sendAlone(ctx context.Context, b *batch) (results []result) {
 	return append(results, e.runSolos(ctx, b, int(b.Index%2), 1)...)
 }
 
-// compareInGate runs the episode's legs and generated episodes on both sides.
+// compareInGate runs the episode's legs of the tour, and its generated episodes, on both sides.
 func (e *Engine) compareInGate(ctx context.Context, b *batch) []result {
 	legs := portion.Of(busgen.Tour(), b.Index, e.gate.episodes)
 	results := make([][]result, generatedInGate+len(legs))
@@ -122,11 +126,12 @@ func (e *Engine) compareInGate(ctx context.Context, b *batch) []result {
 	return slices.Concat(results...)
 }
 
-// maxSetbacks is how many failures a leg goes on after. A change that most packets show would otherwise cost seconds for each.
+// maxSetbacks is the number of failures after which a leg or a sheet is given up. A regression that most packets show would otherwise cost seconds
+// for each packet.
 const maxSetbacks = 8
 
-// travel runs a leg. It avoids nothing that the search does, and goes on after a packet that ends an episode, so an old bug hides no other
-// packet.
+// travel runs one leg of the tour. Unlike the search, it does not avoid the triggers of earlier findings. It also goes on after a packet that ends an
+// episode, so that an old bug hides no other packet.
 func (e *Engine) travel(ctx context.Context, b *batch, ln *lane, leg busgen.Leg) (results []result) {
 	o := e.compared(b.Seed)
 	o.Detour, o.Quirks = busgen.Detour{}, e.quirks

@@ -20,9 +20,9 @@ import (
 type sheetCheck int
 
 const (
-	// targetSurvives sends them to the target alone.
+	// targetSurvives sends the packets to the target alone.
 	targetSurvives sheetCheck = iota
-	// bothSurvive sends them to both sides, and counts a different answer as not compared.
+	// bothSurvive sends the packets to both sides, and counts a different answer as not compared.
 	bothSurvive
 	sameAnswers
 )
@@ -40,14 +40,14 @@ func (job sheetJob) cut(packets []*scenario.Step) *scenario.Case {
 	c := packetmatrix.Only(job.sheet, packets...)
 	c.Header.Since = 0
 	c.Header.TargetOnly, c.Header.ProbeAtEnd = job.check == targetSurvives, job.check != targetSurvives
-	if job.hardened { // the directive keeps the mode in the case of a finding
+	if job.hardened { // so that a finding's saved case also runs in this mode
 		c.StepList()[0].SetOption("mode", runner.Hardened)
 	}
 	return c
 }
 
-// sheetConfig returns how the runner is to run a check. The answers in a sheet stand in for the release that they were recorded from.
-// sheet may be nil, which asks for the live reference.
+// sheetConfig returns the runner's configuration for a check. If the reference is the release that sheet was recorded from, the recorded answers
+// stand in for it. A nil sheet asks for the live reference.
 func (e *Engine) sheetConfig(sheet *scenario.Case, check sheetCheck) runner.Config {
 	cfg := e.aloneConfig()
 	if check == targetSurvives {
@@ -106,7 +106,7 @@ func (e *Engine) runSheet(ctx context.Context, b *batch, job sheetJob) (r result
 	return r
 }
 
-// equalOnes returns the packets without an accepted difference, at which a rerun by triage would end.
+// equalOnes returns packets without those that had an accepted difference, because triage's rerun of the case would end at such a packet.
 func equalOnes(packets []*scenario.Step, res *verdict.Result) []*scenario.Step {
 	return slices.DeleteFunc(slices.Clone(packets), func(packet *scenario.Step) bool {
 		return slices.ContainsFunc(res.Causes, func(c verdict.Cause) bool { return c.Line == packet.Line })
@@ -168,12 +168,12 @@ func (r *result) countAccepted(res *verdict.Result, step *verdict.Step) {
 	}
 }
 
-// sheetCandidate returns the finding in a run of a job. failed has the packet that ended the run, and is empty if the checks before or after
-// the packets did. The earlier packets are part of the case, but the reduction first tries it without them.
+// sheetCandidate returns the finding in one run of a job. failed has the packet that ended the run. It is empty if a check before or after the
+// packets ended the run. The earlier packets are part of the finding's case, but the reduction first tries the case without them.
 func (e *Engine) sheetCandidate(job sheetJob, earlier, failed []*scenario.Step, res *verdict.Result, causes []cause.Cause) triage.Candidate {
-	own := causes[len(causes)-1] // if both sides have failed in different ways, that is the target's
+	own := causes[len(causes)-1] // if the sides have failed differently, the last cause is the target's
 	isInherited := e.referenceKind() == refkind.OtherBuild && failAlike(res, causes)
-	if isInherited { // the reference has shown enough, so the finding is about the target alone
+	if isInherited { // the reference has failed alike, so only the target needs reruns
 		job.check = targetSurvives
 		if own.Kind == triage.OracleCorrupt {
 			own.Kind = triage.Invariant
@@ -181,7 +181,7 @@ func (e *Engine) sheetCandidate(job sheetJob, earlier, failed []*scenario.Step, 
 	}
 	key := own.Key()
 	if at := slices.IndexFunc(res.Causes, func(c verdict.Cause) bool { return c.Known == "" }); at >= 0 && own.Kind == triage.Divergence {
-		key = res.Causes[at].Key // it names the field
+		key = res.Causes[at].Key // this key names the field that differs
 	}
 	c := triage.Candidate{Case: job.cut(slices.Concat(earlier, failed)), Kind: own.Kind, Note: key, Key: key}
 	if len(failed) > 0 {
@@ -193,7 +193,7 @@ func (e *Engine) sheetCandidate(job sheetJob, earlier, failed []*scenario.Step, 
 	return c
 }
 
-// failAlike reports whether both sides have failed with one cause. Package cause names a corruption of both only once.
+// failAlike reports whether both sides have failed with the same cause. If both are corrupt, package cause lists only one cause, the reference's.
 func failAlike(res *verdict.Result, causes []cause.Cause) bool {
 	if len(causes) == 2 {
 		return causes[0].Core == causes[1].Core

@@ -16,8 +16,8 @@ import (
 // referenceLanes is how many servers of the reference may run to replay the target's failures.
 const referenceLanes = 4
 
-// soloStream is the steps of a failure as a [subject.Repeatable]. They end where it occurred, because a new crash may look like an old one that
-// needs more steps.
+// soloStream is the steps that led to a failure, as a [subject.Repeatable]. The steps end where the failure occurred: with further steps, an old
+// crash could occur and be mistaken for the new one.
 type soloStream struct {
 	engine *Engine
 	out    *outcome
@@ -61,9 +61,9 @@ func (ln *lane) unmark(f *failure) {
 	}
 }
 
-// varies returns nil unless the oracle gives the target's answer too, in the place of a difference. It reruns the episode on the lane, because a
-// case sends its packets at another pace and may not have the race. If every run gets new servers, each of which waits two seconds, the runs of a
-// round get lanes of their own. vanished is as in [triage.Stream.ExamineDifference].
+// varies checks whether a difference is noise. It returns nil unless the reference, when rerun, also gives the target's answer in the place of the
+// difference. The reruns use the lane, because a case sends its packets at another pace and may not have the race. If every run needs new servers,
+// which wait two seconds each, the runs of a round get lanes of their own. vanished is as in [triage.Stream.ExamineDifference].
 func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, reference refkind.Kind) (_ *triage.Answer, vanished bool) {
 	if f.place == "" {
 		return nil, false

@@ -20,7 +20,8 @@ import (
 
 // This file chooses between real and virtual time.
 
-// chooseMeans decides what the drawn schedules may use, or on which clock the user's schedule runs.
+// chooseMeans decides which means the generated schedules may use, such as virtual time and new addresses. For the user's own schedule, it decides
+// the clock.
 func (e *Engine) chooseMeans(ctx context.Context, env campaign.Env) error {
 	choice, given := clock.Chosen(ctx), e.opts.Schedule
 	isOld := env.Baseline.Predates().Has(checks.Storms)
@@ -39,7 +40,7 @@ func (e *Engine) chooseMeans(ctx context.Context, env campaign.Env) error {
 		e.means.Virtual = true
 	case choice == clock.Virtual:
 		return cmp.Or(ctx.Err(), fmt.Errorf("--clock virtual: %w", why))
-	case given != nil && e.target.Virtual: // the default reference, in a container, must not keep a replay from showing its bug
+	case given != nil && e.target.Virtual: // replay the bug even if the reference, say in a container, needs real time
 		e.means.Virtual = true
 	default:
 		e.LeftOut = append(e.LeftOut, clock.LeftOut+why.Error())
@@ -74,7 +75,8 @@ func (e *Engine) servers() (list []*live.Server) {
 	return list
 }
 
-// enableTurns says why not all servers can run in virtual time.
+// enableTurns probes the clock, and enables virtual time for the sides that support it. It returns why some server cannot run in virtual time, or nil
+// if all can.
 func (e *Engine) enableTurns(ctx context.Context) error {
 	pair := virtual.Pair{Target: e.forProbe(ctx, e.target.New), Kind: e.referenceKind, Required: true}
 	if e.oracle.New != nil && e.oracle.New != e.target.New {
@@ -97,7 +99,8 @@ func (e *Engine) enableTurns(ctx context.Context) error {
 	return got.Why()
 }
 
-// forProbe leaves out the check that runs repeat exactly if the user or a saved schedule asks for virtual time.
+// forProbe returns a server as the probe of the clock needs it. If the user or a saved schedule asks for virtual time, the probe only starts the
+// server, and does not check that runs repeat exactly.
 func (e *Engine) forProbe(ctx context.Context, s *live.Server) *virtual.Build {
 	probe, side := live.ProbeSchedule(), live.Side{Old: s, New: s, Reference: s != e.target.New}
 	if given := e.opts.Schedule; clock.Chosen(ctx) == clock.Virtual || given != nil && !bytes.Equal(marshal(given), marshal(probe)) {
@@ -123,7 +126,7 @@ func (e *Engine) forProbe(ctx context.Context, s *live.Server) *virtual.Build {
 	return b
 }
 
-// onChosenClock returns the user's schedule as it is to run.
+// onChosenClock returns the user's schedule, converted for the clock that was chosen.
 func (e *Engine) onChosenClock(s *sim.Schedule) *sim.Schedule {
 	if e.means.Virtual {
 		return plan.InVirtualTime(s, 0)

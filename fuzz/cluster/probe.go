@@ -35,8 +35,8 @@ func (e *Engine) validate(s *sim.Schedule) error {
 
 const needsOfIPs = "the cluster-announce-* directives and bind-source-addr on every server, and all of 127.0.0.0/8"
 
-// canMove reports whether the target's nodes can change their addresses, if the schedule says that they do. With IP addresses of their own, no
-// cluster forms unless its links pass through the world, so every server must allow that.
+// canMove reports whether the target's nodes can change their addresses, if the schedule says that they do. If the nodes have IP addresses of their
+// own, a cluster forms only when its links pass through the world, so every server must be able to announce an address.
 func (e *Engine) canMove(s *sim.Schedule) bool {
 	if plan.ChangesIPs(&s.Setup) && slices.ContainsFunc(e.servers(), func(s *live.Server) bool { return !s.CanAnnounce() }) {
 		return false
@@ -53,7 +53,7 @@ func (e *Engine) probeBoth(ctx context.Context, env campaign.Env) error {
 	}
 	e.oracle, e.target = live.Side{Old: judge, New: judge, Reference: true}, live.Side{Old: judge, New: judge}
 	e.probeSpacing(ctx, env, env.Oracle)
-	e.lost = nil // what the oracle cannot do is not the target's lack
+	e.lost = nil // what the reference cannot do is no lack of the target
 	if env.Target == env.Oracle {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (e *Engine) probeAlone(ctx context.Context, env campaign.Env) (err error) {
 	if e.target.New, err = e.probe(ctx, env.Target, &env.Server); err != nil {
 		return err
 	}
-	e.target.Old, e.lost = e.target.New, nil // nothing says what it should have
+	e.target.Old, e.lost = e.target.New, nil // no reference says what the target should support
 	if !e.target.Lacks().Has(feature.Bus) {
 		e.probeSpacing(ctx, env, env.Target)
 	}
@@ -91,7 +91,8 @@ func (e *Engine) probeOld(ctx context.Context) (err error) {
 	return nil
 }
 
-// probe finds out what a server supports, and leaves the rest out. found replaces its features, unless it is nil.
+// probe finds out what a server supports, and removes the other faults from the plan. found has the server's features if they are already known, and
+// is otherwise nil.
 func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Server) (s *live.Server, err error) {
 	if found == nil {
 		if found, err = feature.Of(ctx, d); err != nil {

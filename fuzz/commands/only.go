@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// checkOnly returns an error for the first name in [Options].Only that streams would not execute. A campaign for that name would pass untested.
+// checkOnly returns an error for the first name in [Options].Only that the generated streams would never execute. A campaign for such a name would
+// pass without testing anything.
 func (e *Engine) checkOnly() error {
 	for _, name := range e.opts.Only {
 		if why := e.whyNotExecuted(name); why != "" {
@@ -15,7 +16,8 @@ func (e *Engine) checkOnly() error {
 	return nil
 }
 
-// whyNotExecuted returns "" if streams execute the command with a name, or any command of the group with that name.
+// whyNotExecuted returns why streams never execute the command or the group of commands called name. It returns "" if they execute the command, or
+// any command of the group.
 func (e *Engine) whyNotExecuted(name string) (why string) {
 	why = "it is no group, and no command of the reference that streams can execute; write a subcommand as xinfo|stream"
 	for i := range e.catalog.All {

@@ -25,7 +25,8 @@ func (st stream) Run(context.Context, subject.Request) (target, reference subjec
 	return target, st.referenceSince(missed), s.err
 }
 
-// referenceSince returns the reference's failure of the sought kind: a crash, or else a reply that it has missed since it had missed that many.
+// referenceSince returns the reference's failure of the kind that is being sought: a crash, or a missed reply. missed is the reference's earlier
+// count of missed replies, and only a reply missed since then counts.
 func (st stream) referenceSince(missed int) subject.Run {
 	switch reference, sought := st.shrinker.e.bed.sides[oracleSide], st.shrinker.want.fault; {
 	case sought == faultCrash && reference.crashed:
@@ -36,11 +37,12 @@ func (st stream) referenceSince(missed int) subject.Run {
 	return subject.Run{}
 }
 
-// examine has triage look at a stream, and shrinks it when triage says so. If the stream is not shrunk, the shrinker keeps its end.
+// examine has triage look at a stream, and shrinks it when triage says so. If the stream is not shrunk, the returned shrinker has only the stream's
+// last commands.
 func (e *Engine) examine(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) (_ *shrinker, _ *triage.Answer, knownBug bool) {
 	s := &shrinker{e: e, ctx: ctx, deadline: campaign.ShrinkUntil(ctx, e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
 	if d.fault == faultReport {
-		e.bed.sides[d.side].stop() // a process reports once
+		e.bed.sides[d.side].stop() // a sanitizer reports once per process, so start another
 	}
 	st, reference := stream{s, ops}, e.bed.sides[oracleSide]
 	missed, reproduced := reference.missedReplies, false

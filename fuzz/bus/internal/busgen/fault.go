@@ -7,9 +7,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// The model is code under test, so it runs only under package guard. This file has what happens if it fails.
+// The model is the bundled node's core, with which the generator predicts what a packet does. It is also code under test, so it runs only under
+// package guard. This file handles its panics and loops.
 
-// onModel gives work the scheduler before the episode's first op.
+// onModel calls work under the guard, with a scheduler in the state before the episode's first op. It returns the model's bug, or nil.
 func (e *Episode) onModel(work func(*scheduler)) *guard.Bug {
 	return guard.Run(func(p *guard.Progress) { work(e.scheduler(p)) })
 }
@@ -33,13 +34,14 @@ func (g *generator) breaksCodec(op *Op) bool {
 	return false
 }
 
-// attempt is an op with those before it.
+// attempt is the op that the model is trying, together with the ops before it.
 type attempt struct {
 	before []Op
 	op     Op
 }
 
-// episode returns what has led to a fault of the model, as an episode for the target alone. a is nil if that has come before any op.
+// episode returns the ops that have led to a bug of the model, as an episode for the target alone. a is nil if the model has failed before the first
+// op.
 func (a *attempt) episode(met []int, d bus.Dialect, fault *guard.Bug) *Episode {
 	e := &Episode{Met: met, Solo: true, Dialect: d, Fault: fault, mem: &arena{}}
 	if a != nil {
@@ -49,7 +51,7 @@ func (a *attempt) episode(met []int, d bus.Dialect, fault *guard.Bug) *Episode {
 	return e
 }
 
-// plainScript makes a script without the model: it has no fences, and waits for nothing.
+// plainScript makes a script without the model: the script has no fences, and waits for nothing.
 func plainScript(ops []Op) *Script {
 	s := &Script{}
 	for i, op := range ops {

@@ -10,7 +10,7 @@ import (
 
 // This file draws the epochs, nodes, slots and commands that relate to what the node knows.
 
-// learnEpochs collects the epochs that the node knows, because values next to them decide most conflicts.
+// learnEpochs collects the epochs that the node knows, because most conflicts are decided by values at or next to those epochs.
 func (g *generator) learnEpochs() {
 	own := g.sched.n.Epochs()
 	g.epochs = append(g.epochs[:0], own.Current, own.Vote)
@@ -38,7 +38,7 @@ func (g *generator) knownNode() cluster.Sight {
 	}
 }
 
-// ownedSlots returns all the slots of a known node, because losing the last one changes roles.
+// ownedSlots returns all the slots of a known node, because a master that loses its last slot changes its role.
 func (g *generator) ownedSlots() slot.Set {
 	for range 4 {
 		if owned := g.knownNode().Slots; !owned.Empty() {

@@ -9,9 +9,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// A case sends its packet to a node in one role, and from one sender. The tour sends every known packet, unchanged, in all combinations.
+// A case sends its packet from one sender to a node in one role. The tour sends every known packet, unchanged, in all combinations of sender and
+// role.
 
-// role is that of the node under test.
+// role is the role of the node under test.
 type role int
 
 const (
@@ -22,13 +23,13 @@ const (
 	roles
 )
 
-// legPackets bounds how much state the packets of one episode leave for each other.
+// legPackets is the greatest number of known packets in a leg. It bounds how much state earlier packets leave behind for later ones.
 const legPackets = 96
 
-// Leg is a part of the tour.
+// Leg is a part of the tour: some known packets, from one sender to a node in one role.
 type Leg struct {
 	role role
-	// sender is p, a master; q, a replica; or the stranger.
+	// sender is the master p, the replica q, or the stranger u.
 	sender  int
 	packets []*seed
 }
@@ -58,11 +59,12 @@ func knownPackets() []*seed {
 	return slices.DeleteFunc(slices.Concat(seeds(), seedsOf(unsafe)), func(s *seed) bool { return s.packet == nil })
 }
 
-// Packets returns how many the leg has.
+// Packets returns the number of known packets in the leg.
 func (l Leg) Packets() int { return len(l.packets) }
 
-// Travel returns the next episode of a leg, which ends early if a packet changes the node's role. As in any compared episode, a packet is held
-// back where it is unsafe. rest returns what is left of the leg if the episode has got as far as an op. That is always less.
+// Travel returns the next episode of a leg. The episode ends early if a packet changes the node's role. As in any compared episode, an unsafe packet
+// is held back. rest returns what is left of the leg if the episode has got as far as the op with that index. The rest always has fewer packets than
+// leg, so a loop over it ends.
 func (o Options) Travel(leg Leg) (e *Episode, rest func(op int) Leg) {
 	g := newGenerator(fromSeed(0), o)
 	g.e.Met = []int{ActorP, ActorQ}
@@ -79,7 +81,7 @@ func (o Options) Travel(leg Leg) (e *Episode, rest func(op int) Leg) {
 	}
 }
 
-// travel generates the ops, and returns the index of the first for each packet that it has taken.
+// travel generates the ops of a leg. For each packet that it has taken from the leg, it returns the index of the packet's first op.
 func (g *generator) travel(leg Leg, p *guard.Progress) (firstOps []int) {
 	g.begin(p)
 	g.assume(leg.role)
@@ -94,7 +96,7 @@ func (g *generator) travel(leg Leg, p *guard.Progress) (firstOps []int) {
 	return firstOps
 }
 
-// assume gives the node a role. p is a master with slots, and q follows p unless it follows the node.
+// assume gives the node a role. p is a master with slots. q is a replica of the node in the role masterOfQ, and otherwise a replica of p.
 func (g *generator) assume(r role) {
 	if r == master || r == masterOfQ {
 		g.addSlots()
@@ -116,7 +118,7 @@ func (g *generator) assume(r role) {
 	}
 }
 
-// standing is what makes a node's role.
+// standing is the part of a node's state that defines its role.
 type standing struct {
 	isReplica, hasSlots bool
 	master              bus.ID
@@ -127,8 +129,8 @@ func (g *generator) ownRole() standing {
 	return standing{own.Flags&bus.FlagReplica != 0, own.Slots != nil && !own.Slots.Empty(), own.Master}
 }
 
-// sendKnown sends a seed. A node reads no more of a stranger's PING or PONG than its header, so a stranger also sends it as a MEET.
-// Each packet has a new link, on which a stranger is still one, and which is fenced before the next.
+// sendKnown sends a known packet. A node reads only the header of a stranger's PING or PONG, so a stranger also sends such a packet as a MEET. Each
+// packet gets a new link, on which a stranger is still unknown, and the link is fenced before the next packet.
 func (g *generator) sendKnown(l Link, s *seed) {
 	types := []bus.Type{s.packet.Type}
 	if l.Actor == ActorU && s.packet.Type.Gossips() {

@@ -8,8 +8,8 @@ import (
 // refusedCommand matches what Redis logs when it cannot apply a command that a server has accepted before.
 var refusedCommand = lazyre.New(`== CRITICAL == This \w+ is sending an error to its (AOF-loading-client|master|primary): .* the command '([^']*)'`)
 
-// Applied checks by its log that a node has applied all commands from its master and from its append-only file. Later writes or a full sync may
-// have covered up the difference.
+// Applied checks in a node's log that the node has applied all commands from its master and from its append-only file. The data alone may not show a
+// refused command, because later writes or a full sync can cover up the difference.
 func Applied(name, log string) (found []*record.Violation) {
 	for _, m := range refusedCommand.FindAllStringSubmatch(log, -1) {
 		source := "its master"

@@ -10,14 +10,14 @@ import (
 
 // This file gives a node another address at each restart, as Kubernetes does.
 
-// relocate moves a node that is about to start, if the schedule says so. It reports whether the node is at another address than in its last life.
+// relocate moves a node that is about to start, if the schedule says so. It reports whether the node is at another address than when it last ran.
 func (o *operator) relocate(m *member) (moved bool, err error) {
 	if plan.Addresses(&o.setup) == "" {
 		return false, nil
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if m.moved { // another node has swapped with it
+	if m.moved { // another node has swapped addresses with m
 		return true, nil
 	}
 	left := m.at()
@@ -62,8 +62,8 @@ func (o *operator) move(m *member, to *place) {
 	}
 }
 
-// reintroduce does what Kubernetes operators do after several nodes have moved, which may then have no way to find each other: the first node meets
-// those whose address it lacks. After a single move, the cluster gets no help.
+// reintroduce does what Kubernetes operators do after several nodes have moved, because those nodes may have no way to find each other: the first
+// node meets each node whose address it has wrong. After a single move, the cluster gets no help.
 func (o *operator) reintroduce(ctx context.Context, all views) {
 	var moves int
 	if o.locked(func() { moves = o.moves }); moves < 2 {
@@ -77,7 +77,7 @@ func (o *operator) reintroduce(ctx context.Context, all views) {
 	}
 }
 
-// meet sends CLUSTER MEET. The views later say whether it has helped.
+// meet sends CLUSTER MEET. It ignores the reply, because the nodes' views later show whether the command has helped.
 func (m *member) meet(ctx context.Context, other *member) {
 	at := other.at()
 	_, _ = m.do(ctx, "CLUSTER", "MEET", at.announced.Addr().String(), strconv.Itoa(int(at.announced.Port())), strconv.Itoa(int(at.bus.Port())))

@@ -9,7 +9,7 @@ import (
 
 // This file has the faults that need virtual time. A schedule has them only if it runs there.
 
-// arm makes the power of a node fail when it next reaches a point. That ends with the round.
+// arm sets a trap that makes a node's power fail when the node next reaches a crash point. The trap is removed at the end of the round.
 func (o *operator) arm(ctx context.Context, m *member, point sim.CrashPoint) error {
 	var down bool
 	o.locked(func() {
@@ -27,7 +27,8 @@ func (o *operator) arm(ctx context.Context, m *member, point sim.CrashPoint) err
 	return nil
 }
 
-// spring stops a node if it has reached the point of its trap. It is called between two turns, so a task of the same instant does the rest.
+// spring cuts a node's power if the node has reached the point of its trap. spring is called between two turns, so it only pauses the node, and a
+// task at the same virtual instant does the rest.
 func (o *operator) spring(ctx context.Context, m *member, point sim.CrashPoint) {
 	var trapped bool
 	o.locked(func() {
@@ -48,7 +49,7 @@ func (o *operator) spring(ctx context.Context, m *member, point sim.CrashPoint) 
 	})
 }
 
-// isOfElection reports whether a packet is a vote or a request for one, which a node must remember.
+// isOfElection reports whether a packet is a vote or a request for a vote. A node must remember such a packet across a crash.
 func isOfElection(packet bus.View) bool {
 	return packet.Whole() && (packet.Type() == bus.TypeAuthAck || packet.Type() == bus.TypeAuthRequest)
 }
@@ -56,14 +57,14 @@ func isOfElection(packet bus.View) bool {
 // skew sets a node's wall clock ahead for the rest of the run.
 func (o *operator) skew(m *member, jump sim.Millis) {
 	o.locked(func() {
-		o.fault() // its timeouts end early
+		o.fault() // the node's timeouts end early
 		m.skew += millis(jump)
 	})
 	o.bus.Jump(m.name, millis(jump))
 	o.virtual.nodes[m.index].Skew += millis(jump)
 }
 
-// halfOpen makes one node lose its connections with another, which keeps them.
+// halfOpen makes one node lose its connections with another node, which does not notice and keeps its ends open.
 func (o *operator) halfOpen(from, to *member) {
 	o.locked(o.fault) // the other may wait on a dead link for a node timeout
 	o.bus.Skew(from.name)

@@ -25,12 +25,12 @@ const turnLimit = 5 * time.Second
 // TakeTurns lets the server run schedules in virtual time, with the library that its probe has returned.
 func (s *Server) TakeTurns(library string) { s.library = library }
 
-// ProbeSchedule returns the input of the probe of the clock, which forms a small cluster.
+// ProbeSchedule returns the schedule that the probe of the clock runs. It only forms a small cluster.
 func ProbeSchedule() *sim.Schedule {
 	return &sim.Schedule{Setup: sim.Setup{Engine: plan.Virtual, Seed: 1, Nodes: plan.MinShards, Masters: plan.MinShards, Timeout: plan.CalmTimeout, Barrier: 1}}
 }
 
-// Startable returns the server for a probe of the clock that only starts it.
+// Startable returns the server for a probe of the clock that only starts the server, and runs no schedule.
 func (s *Server) Startable(ctx context.Context) *virtual.Build {
 	withoutThread := oracle.NodeSpec{Name: "probe", Directives: [][2]string{{virtual.AllocatorThread, "no"}}}
 	b := &virtual.Build{Driver: s.Driver, Hook: s.Hook, TurnLimit: slowdown.Limit(ctx, s.TurnLimit)}
@@ -69,7 +69,7 @@ func runVirtual(ctx context.Context, s *sim.Schedule, side Side, opts Options) (
 		return new(record.Run), err
 	}
 	defer w.Close()
-	opts.Load = nil // no machine is too busy for virtual time
+	opts.Load = nil // the machine's load does not affect virtual time
 	run, err := runOnce(w.Context(), s, side, opts, w)
 	run.Traffic = w.traffic.Sum64()
 	switch cause := context.Cause(w.Context()); {

@@ -13,7 +13,8 @@ import (
 // world is all that differs between the two clocks: where nodes listen, how they start, and what carries their links. Nodes are known by their
 // index. world_real.go and world_virtual.go implement it.
 type world interface {
-	// place returns an address that no node has had. In a world with [hosts], only the IP address that peers see is new.
+	// place returns an address that no node has had. In a world with [hosts], only the IP address that peers see is new, and the announced ports stay
+	// the same.
 	place() (*place, error)
 	// occupy gives an address to a node that is not running.
 	occupy(node int, at *place)
@@ -21,15 +22,15 @@ type world interface {
 	start(ctx context.Context, node int, s *Server, spec oracle.NodeSpec) (oracle.Node, error)
 	// directives returns what a server needs for its links to pass through the world.
 	directives(node int, s *Server, at *place) [][2]string
-	// identify says which id a node has.
+	// identify tells the world a node's cluster id, by which relays recognize the node's packets.
 	identify(node int, id string)
 	// carriesData reports whether faults reach replication links, and not just the bus.
 	carriesData() bool
-	// setPath changes one direction. Cuts hold bytes back, and lose none.
+	// setPath sets the faults on the path from one node to another, in that direction only. A cut holds bytes back, and loses none.
 	setPath(from, to int, cutBus, cutData bool, delay time.Duration)
 	// sever resets the connections between two nodes.
 	sever(a, b int)
-	// decoy returns a peer that takes connections and never answers. With hangsUp, it closes each after its first bytes.
+	// decoy returns a peer that takes connections and never answers. With hangsUp, the peer closes each connection after the first bytes.
 	decoy(ctx context.Context, hangsUp bool) (_ netip.AddrPort, end func(), _ error)
 	// close is called once all nodes have stopped.
 	close()
@@ -37,11 +38,11 @@ type world interface {
 
 // place is the addresses of a node.
 type place struct {
-	// port is where it listens.
+	// port is where the node listens.
 	port *oracle.Port
 	// addr is the client port. announced and bus are the addresses that its peers use.
 	addr, announced, bus netip.AddrPort
-	// relay names its relays.
+	// relay is the name of the relays in front of this place.
 	relay string
 }
 
@@ -49,8 +50,8 @@ var localhost = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
 func loopback(port uint16) netip.AddrPort { return netip.AddrPortFrom(localhost, port) }
 
-// hosts hands out IP addresses. As on Kubernetes, each node then announces one of its own, and all announce the same ports. A server still listens
-// on 127.0.0.1, where its driver expects it, and the world leads its peers there.
+// hosts hands out IP addresses. As on Kubernetes, each node then announces an IP address of its own, and all announce the same ports. A server still
+// listens on 127.0.0.1, where its driver expects it, and the world forwards the peers' connections there.
 type hosts struct{ last netip.Addr }
 
 // newHosts returns nil unless the nodes of a schedule change their IP addresses.

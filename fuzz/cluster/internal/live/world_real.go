@@ -22,11 +22,12 @@ type realWorld struct {
 	bus, data *relay.Net
 
 	mu sync.Mutex
-	// relays has the names of each node's relays, of which the last is at its present address.
+	// relays has the names of the relays at all addresses that each node has had. The last name belongs to the node's present address.
 	relays map[int][]string
 	// ports stay reserved after their node has left them, because its peers still dial them.
 	ports []*oracle.Port
-	// front is where the newest relays listen. hosts is nil if all relays are on 127.0.0.1; otherwise they share one front.
+	// front has the ports on which the newest relays listen. hosts is nil if all relays are on 127.0.0.1. Otherwise each relay has its own IP
+	// address, and all share the ports of one front.
 	front *oracle.Port
 	hosts *hosts
 }
@@ -97,7 +98,7 @@ func (w *realWorld) acquire() (*oracle.Port, error) {
 	return port, err
 }
 
-// listen returns the address by which peers reach a port of a node: its relay's, if there is one.
+// listen starts a relay in front of target, and returns the address by which peers reach target: the relay's address, or target itself if net is nil.
 func listen(net *relay.Net, name string, port uint16, target netip.AddrPort) (netip.AddrPort, error) {
 	if net == nil {
 		return target, nil
@@ -168,7 +169,7 @@ func (w *realWorld) setPath(from, to int, cutBus, cutData bool, delay time.Durat
 	})
 }
 
-// sever leaves the path refusing connections until it is set again.
+// sever resets the connections between two nodes. The path then refuses connections until setPath is called for it.
 func (w *realWorld) sever(a, b int) {
 	w.eachRelay(a, b, func(net *relay.Net, a, b string) error { return net.Cut(a, b, relay.Reset) })
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// virtualWorld runs the nodes turn by turn, and carries their links itself. Only it has the faults in fault_virtual.go.
+// virtualWorld runs the nodes turn by turn, and carries their links itself. The faults in fault_virtual.go work only in this world.
 type virtualWorld struct {
 	*virtual.World
 	cluster *cluster
@@ -25,11 +25,11 @@ type virtualWorld struct {
 	hosts *hosts
 	// reached is called when a node is at a point where its power may fail.
 	reached func(*member, sim.CrashPoint)
-	// traffic sums up all packets of the bus with their times.
+	// traffic is a hash of all bus packets and their times, which shows whether two runs were identical.
 	traffic hash.Hash64
 }
 
-// newVirtualWorld returns a world whose cluster has yet to be set.
+// newVirtualWorld returns a world whose field cluster the caller must still set.
 func newVirtualWorld(ctx context.Context, config virtual.Config, side Side, setup *sim.Setup) (w *virtualWorld, err error) {
 	w = &virtualWorld{traffic: fnv.New64a(), hosts: newHosts(setup)}
 	config.Network = &virtual.Network{OwnBus: side.Lacks().Has(feature.Bus), Sent: w.sent, Delivered: w.delivered, Saves: w.saves}

@@ -7,10 +7,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sim"
 )
 
-// This file has the settings of a schedule that are the operator's, and not directives of the servers.
+// This file has the operator's habits: the settings of a schedule that change what the simulated operator does, and are not directives of the
+// servers.
 
 const (
-	// addresses says which address a node gets at each restart. Without it, the node keeps its own.
+	// addresses names the setting that says which address a node gets at each restart. Without the setting, a node keeps its address.
 	addresses = "addresses"
 	// NewAddresses are ports that no node has had.
 	NewAddresses = "new"
@@ -18,9 +19,10 @@ const (
 	ReusedAddresses = "reused"
 	// NewIPs are IP addresses that no node has had. All nodes have the same ports.
 	NewIPs = "new-ip"
-	// SwappedIPs makes a node swap IP addresses with another that is down. If none is, it takes one that was left, or else a new one.
+	// SwappedIPs makes a node swap IP addresses with another node that is down. If no other node is down, the node takes an address that was vacated,
+	// or else a new address.
 	SwappedIPs = "swapped-ip"
-	// An operator who is hasty does not wait for the last change to be known everywhere.
+	// The setting "operator:hasty" makes the operator go on without waiting for the last change to be known everywhere.
 	operator, hasty = "operator", "hasty"
 )
 
@@ -49,7 +51,7 @@ func ReusesAddresses(s *sim.Setup) bool {
 // IsHasty reports whether the operator goes on without waiting for the cluster.
 func IsHasty(s *sim.Setup) bool { return setting(s, operator) == hasty }
 
-// Plainer returns the set-ups that lack one of the operator's habits.
+// Plainer returns copies of s that each lack one of the operator's habits, for reduction to try.
 func Plainer(s sim.Setup) (list []sim.Setup) {
 	for _, habit := range habits {
 		if setting(&s, habit.Name) != "" {
@@ -62,8 +64,8 @@ func Plainer(s sim.Setup) (list []sim.Setup) {
 	return list
 }
 
-// drawAddresses lets the nodes move in one schedule of four. All of them do so at once in the restart that ends a run. With ips, half
-// of those schedules change IP addresses. That is drawn last, so that a seed gives the same events either way.
+// drawAddresses lets the nodes change their addresses in one schedule of four. All nodes then move at once in the restart that ends a run. With ips,
+// half of those schedules change IP addresses. That choice is drawn last, so that a seed gives the same events with and without ips.
 func (g *generator) drawAddresses(ips bool) {
 	const oneIn = 4
 	if g.IntN(oneIn) != 0 {

@@ -2,13 +2,13 @@ package plan
 
 import "github.com/slotdiff/slotdiff/harness/sim"
 
-// This file draws the schedules that only virtual time has: many faults and commands within the time of a few failovers.
+// This file draws storms, the schedules that only virtual time has: many faults and commands within the time of a few failovers.
 
-// stormPeriod leaves one seed in five to the themes, under which more is promised to clients. It has no factor in common with [Themes] or
-// collisionPeriod, so that all combinations occur.
+// stormPeriod makes one seed in five draw a themed schedule instead of a storm, because more is promised to clients under a theme. The period has no
+// factor in common with [Themes] or collisionPeriod, so that all combinations occur.
 const stormPeriod = 5
 
-// storm draws from a random half of the kinds of event, so that each schedule has many of a few.
+// storm draws from a random half of the kinds of event, so that each schedule has many events of a few kinds.
 func (g *generator) storm() {
 	const fewest, most = 10, 30
 	g.prefer(oneOf(g, 1, 1, 2))
@@ -27,12 +27,12 @@ func (g *generator) storm() {
 
 func oneOf[T any](g *generator, of ...T) T { return of[g.IntN(len(of))] }
 
-// span is mostly shorter than a failover.
+// span draws a time in milliseconds, which is mostly shorter than a failover.
 func (g *generator) span() int {
 	return g.IntN(oneOf(g, 3, 30, 200, 200, int(g.Timeout), 2*int(g.Timeout)))
 }
 
-// victim favors the first shard, so that events meet.
+// victim draws the host for an event. It favors the first shard, so that events interact.
 func (g *generator) victim() sim.Host {
 	if g.IntN(2) == 0 {
 		return oneOf(g, g.members(0)...)
@@ -41,7 +41,7 @@ func (g *generator) victim() sim.Host {
 }
 
 func (g *generator) stormKinds() []choice {
-	// Each event may be followed by the one that ends its fault. Otherwise that is left to a later event.
+	// An event may be followed by end, the event that repairs its fault. Otherwise the repair is left to a later event.
 	one := func(op func() sim.Op, end sim.Op) func() {
 		return func() {
 			if g.add(g.span(), op()); end != nil && g.IntN(3) > 0 {
@@ -95,7 +95,7 @@ func (g *generator) stormKinds() []choice {
 	}
 }
 
-// slowHost delays what one host sends or receives, each path by another time. Its peers then learn of things in different orders.
+// slowHost delays what one host sends or receives, by a different time on each path. The host's peers then learn of things in different orders.
 func (g *generator) slowHost() {
 	host, sends, after := g.victim(), g.IntN(2) == 0, g.span()
 	for other := range sim.Host(g.Nodes) {

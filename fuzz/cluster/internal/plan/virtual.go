@@ -4,20 +4,21 @@ import "github.com/slotdiff/slotdiff/harness/sim"
 
 // This file moves a schedule between the two clocks.
 
-// Virtual is the engine of a schedule for servers in virtual time, where it repeats exactly. Any other runs in real time.
+// Virtual is the engine of a schedule for servers in virtual time, where it repeats exactly. A schedule with any other engine runs in real time.
 const Virtual sim.Engine = "virtual"
 
-// normalRate is that of a clock which is neither fast nor slow.
+// normalRate is the rate of a clock that is neither fast nor slow.
 const normalRate = 1000
 
-// InVirtualTime returns a schedule for virtual time. Its seed is the nth after the schedule's own that forms the cluster in the same way.
+// InVirtualTime returns a copy of s for virtual time. If nth is not zero, the copy gets another seed: the nth seed after that of s under which the
+// cluster forms in the same way (see [StartsWithEpochs]).
 func InVirtualTime(s *sim.Schedule, nth int) *sim.Schedule {
 	out := *s
 	out.Engine, out.Seed = Virtual, s.Seed+collisionPeriod*uint64(nth)
 	return &out
 }
 
-// collisionPeriod says how often the masters start without config epochs.
+// collisionPeriod makes the masters start without config epochs under one seed in four.
 const collisionPeriod = 4
 
 // StartsWithEpochs reports whether the masters are given config epochs. Otherwise all start at zero, and must resolve the collisions.
