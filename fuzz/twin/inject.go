@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// inject sends a packet of the matrix after its introduction, each on a new link.
+// inject sends the simulated node the introduction of a scene, and then a packet of the matrix, each on a new link.
 func (s *simulation) inject(from *actor, st *scenario.Step) {
 	name, packet, err := packetmatrix.Of(st.Words[1:])
 	to := s.actors[name]
@@ -24,7 +24,7 @@ func (s *simulation) inject(from *actor, st *scenario.Step) {
 	n.marks = nil
 	for _, b := range [][]byte{scene.Introduction(), slices.Concat(packet.Writes(scene)...)} {
 		l := n.accept(s)
-		l.owner = &actor{} // unlike the puppet, it answers nothing
+		l.owner = &actor{} // unlike the puppet, this owner answers nothing
 		s.receive(l, b)
 		s.disconnect(l)
 	}
@@ -34,8 +34,8 @@ func (s *simulation) inject(from *actor, st *scenario.Step) {
 	}
 }
 
-// holdToRecording reports it as a fault if the core judges a packet of the matrix otherwise than the recording of Redis does. The fuzzers
-// hold back whatever the core marks, so a core that marks too much would keep its own bugs from being tested.
+// holdToRecording reports a bug if the core marks a packet of the matrix as unsafe although the recording of Redis calls it safe, or the reverse. The
+// fuzzers hold back whatever the core marks, so a core that marks too much would keep its own bugs from being tested.
 func (s *simulation) holdToRecording(st *scenario.Step, marks []string, frame []byte) {
 	harm, listed := packetmatrix.Recorded(st)
 	if !listed || (harm == nil) == (marks == nil) {

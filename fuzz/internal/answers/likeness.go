@@ -10,12 +10,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
-// This file reads runs under other seeds for the law in package judge.
+// This file compares the runs of one input under other seeds, so that package judge can tell a change in the target from noise.
 
 // Reruns has the runs of one input under further seeds. It compares an answer of two runs only once, however many differences that answer has.
 type Reruns struct {
 	first Pair
-	// references begins with the reference's run in first, and target is the target's latest.
+	// references has all runs of the reference, beginning with the run in first. target is the target's latest run.
 	references []*Transcript
 	target     *Transcript
 	compared   map[comparedAt][]Difference
@@ -31,7 +31,7 @@ func RerunsOf(first Pair) *Reruns {
 	return &Reruns{first: first, references: []*Transcript{first.Reference}, compared: map[comparedAt][]Difference{}}
 }
 
-// Add takes a run under the next seed. The reference's comes before the target's.
+// Add takes a run under the next seed. For each seed, the reference's run must be added before the target's.
 func (r *Reruns) Add(side Side, run *Transcript) {
 	if side == Reference {
 		r.references = append(r.references, run)
@@ -50,7 +50,7 @@ func (r *Reruns) between(want, got *Transcript, place Place) []Difference {
 	return found
 }
 
-// Builds compares the latest runs of the two builds where the first ones have the difference d.
+// Builds compares the latest runs of the two builds, at the place where their first runs have the difference d.
 func (r *Reruns) Builds(d Difference) noise.Likeness {
 	found := r.between(r.references[len(r.references)-1], r.target, d.Place)
 	switch {
@@ -62,7 +62,8 @@ func (r *Reruns) Builds(d Difference) noise.Likeness {
 	return noise.NoSymptom
 }
 
-// Reference compares the reference's latest run with its earlier ones, in both directions.
+// Reference compares the reference's latest run with each of its earlier runs, in both directions, to see whether the reference alone shows the
+// difference d.
 func (r *Reruns) Reference(d Difference) noise.Likeness {
 	earlier, latest := r.references[:len(r.references)-1], r.references[len(r.references)-1]
 	if r.keepsValue(d, latest) {
@@ -77,8 +78,9 @@ func (r *Reruns) Reference(d Difference) noise.Likeness {
 	return noise.OtherSymptom
 }
 
-// keepsValue reports whether a run of the reference has the value of its first. That two runs show no difference would not prove it, because one
-// may not have got to the answer.
+// keepsValue reports whether run, a later run of the reference, has the same value at d as the reference's first run. It checks that run differs from
+// the target in the same way. The mere absence of a difference between the two runs would not prove it, because run may not have got as far as that
+// answer.
 func (r *Reruns) keepsValue(d Difference, run *Transcript) bool {
 	hasPart := func(other Difference) bool { return other.Part == d.Part }
 	if d.Rough != "" && slices.ContainsFunc(r.between(r.first.Reference, run, d.Place), hasPart) {
@@ -89,19 +91,21 @@ func (r *Reruns) keepsValue(d Difference, run *Transcript) bool {
 	})
 }
 
-// encloses reports whether a difference is about an aggregate that has the part of another as a member. It then hides what differs in that member.
+// encloses reports whether d is about an aggregate, such as an array, of which the part that other is about is a member. d then hides any difference
+// in that member.
 func (d *Difference) encloses(other Difference) bool {
 	path, isPath := strings.CutSuffix(d.Part, "]")
 	return isPath && strings.HasPrefix(other.Part, path+" ")
 }
 
-// drift is the share of a gap between two numbers by which they may move without showing that gap.
+// drift is the fraction of a gap between two numbers up to which another gap counts as mere drift, and not as the same symptom.
 const drift = 1.0 / 8
 
-// resembles reports whether another difference has the symptom of this one. If only numbers differ, the symptom includes the direction and the scale
-// of their gap: an expiry time that is lost is not one that moves with the server's start. A counter that is off by little has no such scale.
+// resembles reports whether other has the same symptom as d. If only numbers differ, the symptom includes the direction and the scale of their gap:
+// for example, an expiry time that is lost does not resemble an expiry time that moves with the server's start. For a counter that is only slightly
+// off, the direction is enough.
 func (d *Difference) resembles(other Difference) bool {
-	if isError(d.Symptom.Got) && !isError(d.Symptom.Want) && !isError(other.Symptom.Want) { // it may take the place of a value of any type
+	if isError(d.Symptom.Got) && !isError(d.Symptom.Want) && !isError(other.Symptom.Want) { // an error may replace any type
 		other.Symptom.Want = d.Symptom.Want
 	}
 	if d.Symptom != other.Symptom {
@@ -118,8 +122,8 @@ func (d *Difference) resembles(other Difference) bool {
 
 var number = lazyre.New(`-?\d+`)
 
-// gap returns Got less Want for the two numbers in them that are furthest apart, and the size of the larger. The gap is zero if anything but numbers
-// differs.
+// gap compares the numbers in Got and Want pairwise. For the pair that is furthest apart, it returns Got minus Want, and the magnitude of the larger
+// number. The gap is zero if anything but numbers differs.
 func (d *Difference) gap() (gap, size float64) {
 	if number.ReplaceAllString(d.Want, "0") != number.ReplaceAllString(d.Got, "0") {
 		return 0, 0

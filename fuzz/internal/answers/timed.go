@@ -10,13 +10,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
 )
 
-// This file compares the numbers that a mask hides only because of real time. They repeat in virtual time, if both builds answer at the same instant.
+// This file compares the numbers that a mask hides only because they depend on real time, such as uptime. In virtual time they repeat, provided that
+// both builds answer at the same instant.
 
-// timedNumber is one such number.
+// timedNumber is a number in a reply that is masked in real time, but can be compared in virtual time.
 type timedNumber struct {
-	// mask is the name of its mask, and subject and name are its symptom.
+	// mask is the name of the mask that hides the number. subject and name label a difference in the number, as in "INFO", "lag".
 	mask, subject, name string
-	// pattern finds it in RESP.
+	// pattern captures the number in the RESP text of a reply.
 	pattern *lazyre.Regexp
 	// tolerates, if not nil, reports whether two values in a reply during a step are close enough.
 	tolerates func(p Pair, want, got int64, step int) bool
@@ -41,7 +42,8 @@ func ofInfo(mask, name string) timedNumber {
 
 var (
 	clientNumbers = []timedNumber{ofClient("age"), ofClient("idle"), ofClient("tot-net-out").within(otherReplies)}
-	// timedNumbers is by command. INFO's counters of traffic and its offsets are among its fields.
+	// timedNumbers has the timed numbers of each command. INFO's traffic counters and replication offsets are missing here, because they are compared
+	// with INFO's other fields.
 	timedNumbers = map[string][]timedNumber{
 		"CLIENT INFO": clientNumbers,
 		"CLIENT LIST": clientNumbers,
@@ -63,7 +65,7 @@ var (
 	}
 )
 
-// in returns all values in a reply, the largest first, because the order of its lines may be masked.
+// in returns all values of the number in a reply. They are sorted, the largest first, because the order of the reply's lines may be masked.
 func (n timedNumber) in(a Answer) (values []int64) {
 	for _, m := range n.pattern.FindAllStringSubmatch(a.Text, -1) {
 		value, _ := strconv.ParseInt(m[1], 10, 64) // too many digits give the largest number
@@ -73,7 +75,8 @@ func (n timedNumber) in(a Answer) (values []int64) {
 	return values
 }
 
-// compareTimed returns the first difference in each such number of a reply. It leaves a missing one to the comparison of the masked text.
+// compareTimed returns the first difference in each timed number of a reply. A number that one reply lacks is left to the comparison of the masked
+// text.
 func (p Pair) compareTimed(want, got Answer) (found []Difference) {
 	if !p.ofTwoSeeds && !p.Reference.Times[want.Place].Equal(p.Target.Times[got.Place]) {
 		return nil
@@ -94,12 +97,13 @@ func (p Pair) compareTimed(want, got Answer) (found []Difference) {
 	return found
 }
 
-// anEighth is the tolerance for traffic, as among the fields of INFO.
+// anEighth reports whether two counts of traffic are close enough, with the tolerance that applies to the traffic counters in INFO.
 func anEighth(_ Pair, want, got int64, _ int) bool {
 	return !counts.Differs(counts.Gap{Name: "total_net_output_bytes", Want: want, Got: got})
 }
 
-// otherReplies also tolerates the bytes by which the answers so far differ in length, such as those of a version or a size of memory.
+// otherReplies is the tolerance for the bytes that a client was sent. Beyond anEighth, it allows the bytes by which the two builds' answers so far
+// differ in length, for example because they contain a version or a size of memory.
 func otherReplies(p Pair, want, got int64, step int) bool {
 	if anEighth(p, want, got, step) {
 		return true

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// Env is the place of some work in a campaign. The zero value stands for work outside any campaign, such as a replay.
+// Env is what a campaign hands down to one piece of work, such as an episode. The zero value stands for work outside any campaign, such as a replay.
 type Env struct {
-	// Turn is the fuzzer's turn among several (campaign.SetUp), and Source is its end of the triage queue (triage.PauseSearch). Their types belong to
-	// packages that import this one, and only those read them.
+	// Turn is the fuzzer's turn in a combined campaign (campaign.SetUp). Source is the fuzzer's end of the triage queue (triage.PauseSearch). Both
+	// have the type any, because their real types belong to packages that import campaignenv. Only those packages read them.
 	Turn, Source any
 	// Overtime outlasts an episode by a few seconds, so that the reference can still be asked about a failure (campaign.Overtime).
 	Overtime context.Context

@@ -1,3 +1,3 @@
-// Package campaigntest has the tests of fuzz/campaign that use only its exported names. Some import fuzzers, which go test would compile a second
-// time if they stood beside that package's own tests.
+// Package campaigntest has the tests of fuzz/campaign that use only its exported names. Some of the tests import fuzzers, which go test would compile
+// a second time if those tests were in fuzz/campaign.
 package campaigntest

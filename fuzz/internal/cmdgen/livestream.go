@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// This file adds the commands of a live server to those that streams send.
+// This file adds the commands that a live server lists to the commands that generated streams send.
 
 // ForStreams returns the recorded catalog with the commands and options that a reference has gained. As in the matrix, the commands of modules
 // are left out.
@@ -19,8 +19,9 @@ func (c *Catalog) ForStreams() *Catalog {
 	return recordedWith(own)
 }
 
-// recordedWith returns the recorded catalog with the new commands and options among some live ones, as far as a stream can execute them without
-// knowing more than their table says. The recorded commands keep their ids.
+// recordedWith returns the recorded catalog, extended by the new commands and options among commands, which come from a live server. It adds only
+// what a stream can safely execute by the server's table alone, and so leaves out blocking commands, for example. The recorded commands keep their
+// ids.
 func recordedWith(commands []*Command) *Catalog {
 	recorded := LoadCatalog()
 	cat := &Catalog{All: slices.Clone(recorded.All), ByName: map[string]*Command{}}

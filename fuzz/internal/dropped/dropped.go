@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// folder is in the directory of a campaign, or in that of a gate's episodes.
+	// folder is the name of the folder with the traces. It lies in the directory of a campaign, or of a gate's episodes.
 	folder = "noise"
 	// mark begins the last line of each file. The name of the field follows it.
 	mark = "# dropped as noise: "
@@ -31,8 +31,8 @@ const (
 // Traces maps the path of each file, relative to its campaign and with slashes, to its text.
 type Traces map[string][]byte
 
-// Of returns the traces of some differences. If [evidence.OmitsShipped], a file only names its field, because a trace that is not reduced may also
-// have a failure that has shipped.
+// Of returns the traces of some differences. If [evidence.OmitsShipped], a file only names its field, because an unreduced trace may also trigger a
+// failure of a released build.
 func Of(all []answers.Dropped) Traces {
 	traces := Traces{}
 	for _, d := range all {
@@ -64,7 +64,7 @@ func Read(dir string) (Traces, error) {
 	return traces, err
 }
 
-// AddTo saves the traces in the campaign in dir. A field keeps its shortest trace.
+// AddTo saves the traces in the campaign in dir. If a field already has a trace there, the shorter trace is kept.
 func (t Traces) AddTo(dir string) error {
 	for name, text := range t {
 		file := filepath.Join(dir, filepath.FromSlash(name))

@@ -1,5 +1,5 @@
-// Package effort measures which share of a campaign's work is search, rather than the reruns that confirm, reduce or replay a failure.
-// Work is the time for which inputs run. It does not decide how the time is shared.
+// Package effort measures which share of a campaign's work is search, rather than the reruns that confirm, reduce or replay a failure. Work is the
+// time for which inputs run. The package only measures, and does not decide how the time is shared.
 package effort
 
 import (
@@ -27,8 +27,8 @@ func with(ctx context.Context, timer *campaignenv.Timer) context.Context {
 	return campaignenv.With(ctx, func(env *campaignenv.Env) { env.Timer = timer })
 }
 
-// Begin starts a timer, and end stops it. If timers nest, only the innermost counts. An engine can so leave out the time for which its inputs only
-// wait for their turn. Outside a campaign, Begin does nothing.
+// Begin starts a timer, and end stops it. If timers nest, only the innermost counts. With a nested timer, an engine can leave out the time for which
+// its inputs only wait for their turn. Outside a campaign, Begin does nothing.
 func Begin(ctx context.Context) (_ context.Context, end func()) {
 	outer := campaignenv.Of(ctx).Timer
 	if outer == nil {

@@ -1,8 +1,9 @@
-// Package moves recognizes the inputs at which the bundled node's core recovers from a node's move, and Redis does not. The table of bugs
-// has a row for each of them. From such an input on the core no longer predicts a server with that bug, so fuzzers hold the input back.
+// Package moves recognizes the inputs at which the bundled node's core recovers after a peer has moved to another address, while Redis does not
+// recover. The table of bugs has a row for each kind of such input. From such an input on, the core no longer predicts a server with that bug, so
+// fuzzers hold the input back.
 //
-// Invariant: a [Watch] follows the conditions of each row itself, and does not ask the core whether it has recovered. A core that departs
-// from Redis under other conditions is therefore still compared.
+// Invariant: a [Watch] checks the conditions of each row itself, and does not ask the core whether it has recovered. A core that departs from Redis
+// under other conditions is therefore still compared.
 package moves
 
 import (
@@ -25,18 +26,19 @@ type Watch struct {
 	follows cluster.Follow
 	// from is the sender of the current packet, by its header. It is zero if the event is no PING, PONG or MEET.
 	from bus.ID
-	// masterAnswers is set if that packet is the master's PONG, and replication dials another address than the master's.
+	// masterAnswers is set if the current packet is a PONG from the core's master, while replication dials an address other than that master's.
 	masterAnswers bool
 }
 
-// lostNode is a node without an address.
+// lostNode is a node whose address the core has dropped (NOADDR), usually because another node has answered at that address.
 type lostNode struct {
 	id    bus.ID
 	since cluster.Time
 	// ip and cport are the address at which another node has answered.
 	ip    string
 	cport int
-	// borrowed is the config epoch that the answer has given the node. It is zero if the node does not have that epoch.
+	// borrowed is the config epoch that the lost node has wrongly taken from the other node's answer. It is zero if the lost node does not have that
+	// epoch.
 	borrowed uint64
 }
 
@@ -91,7 +93,8 @@ func (w *Watch) Before(core *cluster.Node, now cluster.Time, ev cluster.Event) {
 	}
 }
 
-// After must be called with the effects of that event. It returns the bug that the event meets, or "".
+// After must be called with the effects of the event that was given to [Watch.Before]. It returns the name of the bug that Redis would show at the
+// event, or "".
 func (w *Watch) After(core *cluster.Node, now, nodeTimeout cluster.Time, effects []cluster.DataOp) (bug string) {
 	for _, op := range effects {
 		switch op := op.(type) {
@@ -109,7 +112,7 @@ func (w *Watch) After(core *cluster.Node, now, nodeTimeout cluster.Time, effects
 		if !known || p.Flags.Has(bus.FlagNoAddr) {
 			return !known
 		}
-		byGossip := w.from != l.id && !p.Flags.Any(bus.FlagPFail|bus.FlagFail) // Redis does that for a failing node too
+		byGossip := w.from != l.id && !p.Flags.Any(bus.FlagPFail|bus.FlagFail) // Redis updates a failing node's address too
 		switch {
 		case byGossip && now-l.since > nodeTimeout:
 			bug = bugs.LostAddressStaysLost
@@ -121,7 +124,7 @@ func (w *Watch) After(core *cluster.Node, now, nodeTimeout cluster.Time, effects
 	return bug
 }
 
-// isElsewhere reports whether the core now knows the node at another address than the one that it has lost.
+// isElsewhere reports whether the core now knows the node at another address than the address that was lost.
 func (l *lostNode) isElsewhere(core *cluster.Node) bool {
 	p := viewOf(core, l.id)
 	return p.IP != l.ip || p.CPort != l.cport

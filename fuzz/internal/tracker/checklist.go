@@ -14,8 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 )
 
-// This file keeps the known bad packets. A fork of Redis has dozens of these bugs, so they are lines of one checklist, and count as one bug.
-// That bug is new again whenever a line gets worse.
+// This file keeps track of the known bad packets, which are the packets that are known to break Redis. A fork of Redis has dozens of these bugs, so
+// they are lines of one checklist, which counts as one bug. That bug is new again whenever a line gets worse.
 
 // ChecklistID is the id of the checklist's bug.
 const ChecklistID = "known-bad-packets"
@@ -23,7 +23,8 @@ const ChecklistID = "known-bad-packets"
 // checklist has the result of each known bad packet that has been tried, by the name of its row.
 type checklist struct {
 	lines map[string]line
-	// failsNow has the rows whose cases have failed in this campaign, confirmed or not. worse has those whose lines have got worse.
+	// failsNow has the rows whose cases have failed in this campaign, confirmed or not. worse has the rows whose lines have got worse in this
+	// campaign.
 	failsNow, worse []string
 }
 
@@ -33,7 +34,7 @@ type line struct {
 	since string
 }
 
-// harm grows with the damage.
+// harm is what a packet does to a server. A higher value is worse.
 type harm int
 
 const (
@@ -58,8 +59,8 @@ func (b *Bug) harm() harm {
 // isCatalogedPacket reports whether a bug is one of the packets that are known to break Redis, and so most of its forks.
 func (b *Bug) isCatalogedPacket() bool { return b.Kind == Case && b.Row != "" }
 
-// failing returns the rows of the packets that break the server, in the order of their names. It leaves out those that only a later
-// release knows.
+// failing returns the rows of the packets that break the server, in the order of their names. It leaves out the rows that only a later release of
+// slotdiff knows.
 func (l *checklist) failing() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.lines)), func(row string) bool { return l.lines[row].harm == survives || bugs.Named(row) == nil })
 }
@@ -74,7 +75,8 @@ func (c *Collection) FailingPackets() []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.checklist.failing(), c.checklist.failsNow))))
 }
 
-// TriedPacket notes the result of the case of a known bad packet. A failure changes its line only once it is confirmed and filed. c may be nil.
+// TriedPacket notes the result of the case of a known bad packet. A failure changes the packet's line only later, once the failure is confirmed and
+// filed. c may be nil.
 func (c *Collection) TriedPacket(row string, passes bool) {
 	if !c.IsStored() {
 		return
@@ -94,8 +96,8 @@ func (c *Collection) TriedPacket(row string, passes bool) {
 	}
 }
 
-// isWorse reports whether a failure makes its line worse. What a packet does to corrupt memory varies, so only the row's own case on another
-// build can show that a failing line has changed.
+// isWorse reports whether a failure makes its line on the checklist worse. The effect of a packet that corrupts memory varies from run to run, so a
+// line that already fails gets worse only if the row's own case does more harm on another build.
 func (c *Collection) isWorse(found *Bug) bool {
 	was := c.checklist.lines[found.Row]
 	return was.harm == survives || found.OfTable && found.harm() > was.harm && !isSameBuild(was.since, c.build)
@@ -109,15 +111,17 @@ func (c *Collection) listing(found *Bug) *Bug {
 	return nil
 }
 
-// asDuplicate returns the checklist's bug for a single failure, which fails no campaign. The checklist does so itself, once.
+// asDuplicate returns a copy of the checklist's bug with the status Open, so that a single listed failure does not fail the campaign. The checklist's
+// own bug does that, once.
 func asDuplicate(b *Bug) *Bug {
 	open := *b
 	open.Status = Open
 	return &open
 }
 
-// belongsOnChecklist is false for a packet that breaks the server although the case of its row passes. That is another bug, or half a fix,
-// and needs its reproducer. matched is the entry that is the [Same] as the failure, or nil.
+// belongsOnChecklist reports whether a failure is filed as a line of the checklist. A packet that breaks the server although its row's own case
+// passes does not belong there: it shows another bug or a partial fix, and needs its own reproducer. matched is the entry that is the [Same] as the
+// failure, or nil.
 func (c *Collection) belongsOnChecklist(found *Bug, matched *entry) bool {
 	if !c.IsStored() || !found.isCatalogedPacket() || matched != nil && !found.OfTable {
 		return false
@@ -125,8 +129,8 @@ func (c *Collection) belongsOnChecklist(found *Bug, matched *entry) bool {
 	return found.OfTable || slices.Contains(c.checklist.failsNow, found.Row) || !c.isWorse(found)
 }
 
-// checkOff enters a failure in the checklist. If its bug has a folder, which an earlier release may have made, that folder says
-// whether the bug is open or back.
+// checkOff enters a failure in the checklist. If the failure's bug also has its own folder, as an earlier release of slotdiff may have made, that
+// folder decides whether the bug is open or has come back.
 func (c *Collection) checkOff(found *Bug, matched *entry) *Bug {
 	e := c.find(ChecklistID)
 	if e == nil {
@@ -146,8 +150,8 @@ func (c *Collection) checkOff(found *Bug, matched *entry) *Bug {
 	return asDuplicate(e.Bug)
 }
 
-// wasFiledWithAnother reports whether a release without the checklist has announced a packet. Those filed all packets that fail alike in one
-// folder, and kept no record of most.
+// wasFiledWithAnother reports whether a release of slotdiff without the checklist has already reported a packet. Such releases filed all packets that
+// fail alike in one folder, and kept no record of most of those packets.
 func (c *Collection) wasFiledWithAnother(found *Bug) bool {
 	_, isListed := c.checklist.lines[found.Row]
 	return !isListed && c.first(func(e *entry) bool {
@@ -163,8 +167,8 @@ func (c *Collection) setLine(row string, h harm) {
 	c.storeChecklist()
 }
 
-// storeChecklist brings the checklist's folder up to date. There is none until a packet has broken the server. The record comes first, so that
-// a kill cannot leave a worse line unannounced.
+// storeChecklist brings the checklist's folder up to date. The folder does not exist until a packet has broken the server. The bug's record is
+// written before the lines, so that killing slotdiff in between cannot leave a worse line unreported.
 func (c *Collection) storeChecklist() {
 	e := c.find(ChecklistID)
 	if e == nil || e.damaged {

@@ -26,7 +26,7 @@ func (l *checklist) text() []byte {
 	return text
 }
 
-// parse keeps the lines that it can read. The error names the file and the first line that it cannot.
+// parse reads a checklist file, and keeps the valid lines. The error names the file and the first invalid line.
 func (l *checklist) parse(file string, text []byte) (first error) {
 	l.lines = map[string]line{}
 	begun := false
@@ -69,7 +69,8 @@ func (c *Collection) readChecklist() {
 	e.Page = c.checklist.page()
 }
 
-// mergeChecklist takes the later line for each packet, and of two from the same day the worse.
+// mergeChecklist merges another checklist into the collection's. For each packet the later line wins, or the worse line if both are from the same
+// day.
 func (c *Collection) mergeChecklist(other *checklist) {
 	if c.checklist.lines == nil {
 		c.checklist.lines = map[string]line{}

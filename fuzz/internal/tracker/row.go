@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
-// This file asks the table of bugs before a bug counts as fixed. A reproducer may have a second flaw, such as a bad host name, for which a
-// later build refuses it. The reproducers of the table have only the trigger.
+// This file replays the reproducers in the table of bugs before a bug counts as fixed. A fuzzer's reproducer may have a second flaw, such as a bad
+// host name, for which a later build refuses the input although the bug is still there. The table's reproducers have only the trigger.
 
 // packetCases returns the case of each known bad packet.
 var packetCases = sync.OnceValue(func() (all []*Bug) {
@@ -32,8 +32,8 @@ var packetCases = sync.OnceValue(func() (all []*Bug) {
 	return all
 })
 
-// ofRow returns the reproducers that the table has for a bug, if they are of a kind that the bug has itself. Otherwise the fuzzer that
-// follows the bug could not run them.
+// ofRow returns the reproducers that the table has for a bug. It returns only those of a kind, such as case or trace, that the bug's own reproducers
+// have, because the fuzzer that follows the bug cannot run other kinds.
 func (c *Collection) ofRow(main *entry) (found []*Bug) {
 	if main.Row == "" {
 		return nil
@@ -63,8 +63,8 @@ func (c *Collection) reviewRows(ctx context.Context, replayer Replayer, replayed
 	})
 }
 
-// replayRow returns the first result that speaks against a fix. A server may lack what some of the reproducers need, so it is enough if one
-// passes and none fails.
+// replayRow returns the first result that speaks against a fix. A server may lack what some of the reproducers need, so a fix needs only that one
+// reproducer passes and none fails.
 func replayRow(ctx context.Context, replayer Replayer, reproducers []*Bug) (result Result) {
 	for _, b := range reproducers {
 		switch r := Replay(ctx, replayer, b, Effort{Times: judge.OftenEnough}); {

@@ -21,18 +21,19 @@ import (
 // lose, repeat or reorder their own bytes.
 
 const (
-	// A healthy path takes one or two latencies.
+	// latency is the unit of delay. A segment on a healthy path takes one or two such units.
 	latency = 200 * time.Microsecond
 	// After a cut, each link resumes within the time of a retransmission.
 	retransmission = 200 * time.Millisecond
-	// keepAlive is when a silent server learns that its peer has lost a connection. It is far below Redis's default, which no run would outlast.
+	// keepAlive is how long a silent server takes to learn that its peer has lost a connection. It is far below Redis's default, which is longer than
+	// any run.
 	keepAlive = 5 * time.Second
 )
 
 // link is one connection. Side 0 has dialed, and queues[side] has what that side has sent.
 type link struct {
 	id, port int
-	// source is the port that it comes from.
+	// source is the port that the connection comes from.
 	source  string
 	isBus   bool
 	nodes   [2]*Node
@@ -57,7 +58,7 @@ const (
 
 // links are the connections between a world's servers.
 type links struct {
-	// all has those that are not over, and busy those with a segment under way. Both are ordered by id.
+	// all has the links that are not over, and busy has the links with a segment under way. Both are ordered by id.
 	all, busy []*link
 	paths     map[[2]*Node]Path
 	// next is when the next segment is due. It is zero if none is.
@@ -74,7 +75,7 @@ func viaName(addr netip.AddrPort) string {
 	return fmt.Sprintf("via/%d@%d", addr.Port(), binary.BigEndian.Uint32(addr.Addr().AsSlice()))
 }
 
-// listenAt returns a listener for what servers send to an address. accept gets each connection with the name of its other end.
+// listenAt returns a listener for what servers send to an address. accept gets each connection with the socket name of the connection's other end.
 func (w *World) listenAt(addr netip.AddrPort, accept func(fd int, peer string)) *Conn {
 	listener, err := w.listenOnceFree(w.socketName(viaName(addr)))
 	if err != nil {
@@ -97,8 +98,8 @@ func (w *World) listenAt(addr netip.AddrPort, accept func(fd int, peer string)) 
 	return c
 }
 
-// listenOnceFree waits for the name of a listener that the world has closed. A process that another goroutine is starting holds a copy of
-// that socket, and with it the name, until it has loaded its program.
+// listenOnceFree listens on a socket name, and waits if the name is still in use after the world has closed its listener. That happens while another
+// goroutine starts a process: the new process holds a copy of the closed socket until it has loaded its program.
 func (w *World) listenOnceFree(name *unix.SockaddrUnix) (listener int, err error) {
 	const pollEvery = time.Millisecond
 	for waited := time.Duration(0); ; waited += pollEvery {
@@ -110,14 +111,15 @@ func (w *World) listenOnceFree(name *unix.SockaddrUnix) (listener int, err error
 	}
 }
 
-// listen lets other servers dial the node. Without these listeners, they are refused at once.
+// listen lets other servers dial the node. Without these listeners, their connections are refused at once.
 func (n *Node) listen() {
 	n.stopListening()
 	w := n.world
 	fronts := []netip.AddrPort{n.front.Client, n.front.Bus}
 	for i, port := range []uint16{n.port.Client(), n.port.Bus()} {
 		accept := func(fd int, peer string) {
-			// Connections are accepted after each turn, so this one is from the last. next_source in network.c has the form of its name.
+			// Connections are accepted after each turn, so the node that had the last turn has dialed this connection. next_source in network.c
+			// defines the form of the name in peer.
 			l := &link{port: int(port), source: strings.Split(peer, "/")[1], isBus: i == 1, nodes: [2]*Node{w.lastTurn, n}}
 			l.ends[0] = w.adopt(fd, func(p []byte) { w.receive(l, 0, p) })
 			l.id = l.ends[0].id
@@ -149,7 +151,7 @@ func (w *World) hasPackets(l *link) bool { return l.isBus && !w.config.Network.O
 // receive takes what one side has written, or nil when it has closed its end.
 func (w *World) receive(l *link, side int, p []byte) {
 	switch {
-	case p == nil && l.ends[1] == nil && w.isHeld(l, 0): // the handshake would never have ended
+	case p == nil && l.ends[1] == nil && w.isHeld(l, 0): // closed during a cut, so never connected
 		l.queues[0] = nil
 	case p == nil:
 		w.enqueue(l, side, closing, nil)
@@ -187,8 +189,8 @@ func (w *World) enqueueAt(due time.Time, l *link, side int, kind segmentKind, by
 	}
 }
 
-// upTo draws a delay from the link's ends and the time alone, so that other traffic does not change it. It is a multiple of latency, so that
-// packets arrive together and their receivers need fewer turns.
+// upTo draws a delay below limit. The delay depends only on the link's ends and the time, so that other traffic does not change it. It is a multiple
+// of latency, so that packets arrive together and their receivers need fewer turns.
 func (w *World) upTo(limit time.Duration, l *link, side int) time.Duration {
 	const timeBits = 44 // hours of nanoseconds
 	ends := int64(l.nodes[side].number<<10 | l.nodes[1-side].number<<2 | side<<1)
@@ -198,7 +200,8 @@ func (w *World) upTo(limit time.Duration, l *link, side int) time.Duration {
 	return time.Duration(w.random(w.now.UnixNano()^ends<<timeBits) % uint64(limit)).Truncate(latency)
 }
 
-// isHeld reports whether what a side has sent has to wait. A handshake needs both directions.
+// isHeld reports whether the bytes that a side has sent must wait, because the path is cut or the receiver has no power. A TCP handshake needs both
+// directions.
 func (w *World) isHeld(l *link, side int) bool {
 	isCut := func(from, to *Node) bool { return to.isOff || w.links.paths[[2]*Node{from, to}].cuts(l) }
 	from, to := l.nodes[side], l.nodes[1-side]
@@ -243,7 +246,7 @@ func (w *World) arrive(l *link, side int, s segment) {
 			w.config.Network.Delivered(Packet{l.nodes[side], receiver, s.bytes})
 		}
 		end.Send(s.bytes)
-	default: // its host answers with a reset, which need not wait for a keep-alive
+	default: // the receiver has closed: its host sends a reset without waiting for a keep-alive
 		l.queues[1-side] = slices.DeleteFunc(l.queues[1-side], func(s segment) bool { return s.kind == closing })
 		l.queues[side] = nil
 		w.enqueue(l, 1-side, closing, nil)
@@ -260,10 +263,10 @@ func (l *link) reset() {
 	}
 }
 
-// lose closes one end without notifying the other. What it has sent still arrives.
+// lose closes one end of a link without notifying the other end. What the closed end has sent still arrives.
 func (w *World) lose(l *link, side int) {
 	switch {
-	case l.ends[1] == nil && side == 0: // nobody else knows of it
+	case l.ends[1] == nil && side == 0: // the peer does not know of the link yet
 		l.reset()
 	case l.ends[1] != nil && !l.ends[side].closed:
 		l.ends[side].Close()

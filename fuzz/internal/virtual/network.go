@@ -14,7 +14,8 @@ type Network struct {
 	OwnBus bool
 	// Sent and Delivered get each packet of Redis's bus.
 	Sent, Delivered func(Packet)
-	// Saves is called before a server replaces its nodes.conf, and again after that. All that it has sent by then has been passed to Sent.
+	// Saves is called before a server replaces its nodes.conf, and again with done set afterward. Every packet that the server has sent by then has
+	// been passed to Sent.
 	Saves func(n *Node, done bool)
 }
 
@@ -32,7 +33,8 @@ type Path struct {
 
 func (p Path) cuts(l *link) bool { return l.isBus && p.CutBus || !l.isBus && p.CutData }
 
-// SetPath changes one direction. The links that it releases resume one by one, so an old link can deliver after a new one.
+// SetPath changes the path from one node to another, in that direction only. When a cut ends, the links that it held resume one by one, so an old
+// link can deliver after a new one.
 func (w *World) SetPath(from, to *Node, p Path) {
 	old := w.links.paths[[2]*Node{from, to}]
 	w.links.paths[[2]*Node{from, to}] = p
@@ -45,7 +47,8 @@ func (w *World) SetPath(from, to *Node, p Path) {
 	}
 }
 
-// Sever resets the connections between two nodes. With silently, only a loses them, and b learns of that when it next writes.
+// Sever resets the connections between two nodes. If silently is set, only a loses the connections, and b learns of that when it next writes, or at
+// the next keep-alive.
 func (w *World) Sever(a, b *Node, silently bool) {
 	for _, l := range w.links.all {
 		switch side := slices.Index(l.nodes[:], a); {
@@ -69,10 +72,11 @@ func (n *Node) PowerOff() error {
 	return n.Kill()
 }
 
-// Front is a pair of addresses beyond 127.0.0.1 that lead to the two ports of a node. The zero value has none.
+// Front is a pair of addresses other than 127.0.0.1 that lead to the two ports of a node. The zero value stands for no front.
 type Front struct{ Client, Bus netip.AddrPort }
 
-// SetFront moves a node that is not running. It gives up its addresses at once, even without power, and has the front from its next start.
+// SetFront moves a node that is not running. The node gives up its old addresses at once, even if it has no power, and has the new front from its
+// next start.
 func (n *Node) SetFront(f Front) {
 	n.stopListening()
 	n.front = f
@@ -88,15 +92,15 @@ func (w *World) portBehind(addr netip.AddrPort) uint16 {
 	return addr.Port()
 }
 
-// nodeAt returns the node whose server listens at a port. There must be one.
+// nodeAt returns the node whose server listens at a port. Such a node must exist.
 func (w *World) nodeAt(port int) *Node {
 	return w.nodes[slices.IndexFunc(w.nodes, func(n *Node) bool {
 		return n.server != nil && (int(n.port.Client()) == port || int(n.port.Bus()) == port)
 	})]
 }
 
-// Decoy returns the address of a peer that takes connections from servers and never answers. With hangsUp, it closes each after its first bytes.
-// It lasts as long as the world.
+// Decoy returns the address of a peer that takes connections from servers and never answers. With hangsUp, the peer closes each connection after the
+// first bytes. The peer lasts as long as the world.
 func (w *World) Decoy(hangsUp bool) netip.AddrPort {
 	addr := netip.AddrPortFrom(localhost, w.NewPort().Client())
 	w.listenAt(addr, func(fd int, _ string) {

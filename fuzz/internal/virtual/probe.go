@@ -21,10 +21,10 @@ import (
 // This file is the probe of the clock. It finds out whether the builds of a campaign can run in virtual time, and whether the target is to blame
 // if they cannot. Each fuzzer brings a small input in its own format.
 
-// Build is a server with a fuzzer's means to run the input of the probe.
+// Build is a server, together with the functions by which a fuzzer runs the probe's input on that server.
 type Build struct {
 	Driver oracle.Driver
-	// Hook is its topology hook, if it has one.
+	// Hook is the server's topology hook, or empty.
 	Hook      string
 	TurnLimit time.Duration
 	// Run runs the input in virtual time on servers of d, and returns all that it has observed. If the input fails a check, the error is an
@@ -35,14 +35,15 @@ type Build struct {
 	FailsInRealTime func(context.Context) bool
 }
 
-// InputError says that the input of the probe has failed a check in virtual time. The library may be to blame, so the register has not seen it.
+// InputError says that the input of the probe has failed a check in virtual time. The library may be to blame, so the failure has not been entered in
+// the register.
 type InputError struct {
 	// Reason is one line, which is the same whenever the input fails in this way.
 	Reason    string
 	Signature failure.Signature
 	// Logs has the log of each node by its name.
 	Logs map[string]string
-	// Report passes the failure on to triage, as one of an episode.
+	// Report passes the failure on to triage, as if an episode had found it.
 	Report func()
 }
 
@@ -53,7 +54,8 @@ func (b *Build) IsUnsuited(ctx context.Context) bool { return unsuited(ctx, b.Dr
 
 var errVaries = errors.New("two runs with one seed get different replies")
 
-// Probe returns the library with which a build takes turns, or says why it cannot.
+// Probe checks that a build can take turns, that is, run in virtual time. It returns the path of the library to preload, or an error that says why
+// the build cannot.
 func (b *Build) Probe(ctx context.Context) (library string, err error) {
 	if err := unsuited(ctx, b.Driver, b.Hook); err != nil {
 		return "", err
@@ -84,10 +86,10 @@ func (b *Build) Probe(ctx context.Context) (library string, err error) {
 
 // Pair is the builds of a campaign.
 type Pair struct {
-	// Reference is nil if there is none.
+	// Reference is nil if the campaign has no live reference.
 	Target, Reference *Build
 	Kind              refkind.Kind
-	// Required is set if the target must take turns when another build of it does.
+	// Required is set if it counts against the target that it cannot take turns while another build of it can.
 	Required bool
 }
 
@@ -95,9 +97,9 @@ type Pair struct {
 type Probed struct {
 	// Library is set if the target can take turns.
 	Library string
-	// Target and Reference say why a build cannot.
+	// Target and Reference say why that build cannot take turns. Each is nil if the build can.
 	Target, Reference error
-	// Blamed is set if the target's reason must not let the campaign pass.
+	// Blamed is set if the error in Target counts against the target, so that the campaign must not pass.
 	Blamed bool
 
 	kind refkind.Kind
@@ -106,14 +108,14 @@ type Probed struct {
 // ProbeRounds is how often the target must fail the probe before it is said to be unable to take turns.
 const ProbeRounds = 3
 
-// Probe probes both builds. A failure of the target that a later round does not show is not the library's, which does the same in each run. It is
-// reported like one in real time, and neither costs the episodes their clock.
+// Probe probes both builds. The library behaves the same in every run, so a failure of the target that a later round does not show is the target's
+// own. That failure is reported, as is a failure that also shows in real time. Neither kind keeps the episodes from running in virtual time.
 func (p Pair) Probe(ctx context.Context) (got Probed) {
 	got.kind = p.Kind
 	library, err := p.Target.Probe(ctx)
 	if p.Reference != nil {
 		_, got.Reference = p.Reference.Probe(ctx)
-		p.Reference.failsWithoutLibrary(ctx, got.Reference) // the register learns what the reference has
+		p.Reference.failsWithoutLibrary(ctx, got.Reference) // enters the reference's failures in the register
 	}
 	if p.Target.failsWithoutLibrary(ctx, err) {
 		err = nil
@@ -142,7 +144,7 @@ func (b *Build) report(ctx context.Context, err error) {
 	}
 }
 
-// enterStall does nothing unless err is a stall.
+// enterStall enters a hang or a stall in the register of d's build. It does nothing for any other error.
 func enterStall(ctx context.Context, d oracle.Driver, err error) {
 	if IsHang(err, "") {
 		register.BuildOf(d).Add(ctx, failure.Hang, err.Error())
@@ -180,10 +182,10 @@ func signatureOf(err error) failure.Signature {
 // stops reports whether a server has crashed, hung or stalled on the input of the probe.
 func stops(err error) bool { return signatureOf(err).Ended() || signatureOf(err).Halts() }
 
-// isFatal is like stops, but leaves out a stall, which says nothing without another build.
+// isFatal is like stops, but leaves out a stall. The library may cause a stall, so a stall proves nothing without another build to compare with.
 func isFatal(err error) bool { return stops(err) && signatureOf(err) != failure.Stall }
 
-// deservesRound reports whether it matters that the target's failure in the probe repeats.
+// deservesRound reports whether the target's failure in the probe is serious enough to probe again, to see whether the failure repeats.
 func (p Pair) deservesRound(ctx context.Context, target, reference error) bool {
 	return ctx.Err() == nil && (stops(target) || errors.Is(target, ErrStalled) || p.blames(ctx, target, reference))
 }
@@ -199,26 +201,27 @@ func (p Pair) blames(ctx context.Context, target, reference error) bool {
 	return isFatal(target) || p.Required && p.Target.shouldTakeTurns(ctx, target)
 }
 
-// shouldTakeTurns reports whether a server has Redis's event loop, and is run in a way that allows virtual time. err is that of its probe.
+// shouldTakeTurns reports whether a server has Redis's event loop, and is run in a way that allows virtual time. err is the error of the server's
+// probe.
 func (b *Build) shouldTakeTurns(ctx context.Context, err error) bool {
 	if b.IsUnsuited(ctx) || errors.Is(err, errProxied) {
 		return false
 	}
-	return signatureOf(err) != "" || errors.Is(err, errVaries) || b.hasEventLoop(ctx) // with the first two, it has started with the library
+	return signatureOf(err) != "" || errors.Is(err, errVaries) || b.hasEventLoop(ctx) // the first two imply that the library works
 }
 
 // hasEventLoop reports whether INFO names the back end that Redis's event loop has on Linux.
 func (b *Build) hasEventLoop(ctx context.Context) bool {
 	n, err := feature.Start(ctx, b.Driver, oracle.NodeSpec{Name: "probe"})
 	if err != nil {
-		return false // the first episode reports it
+		return false // the first episode reports a server that does not start
 	}
-	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
+	defer func() { _ = n.Stop() }() // the driver's Close reports a node that is left over
 	conn, err := client.Dial(ctx, n.Addr(), b.TurnLimit)
 	if err != nil {
 		return false
 	}
 	defer conn.Close()
-	reply, _ := conn.Do("INFO", "server") // a server without it has no such loop
+	reply, _ := conn.Do("INFO", "server") // a server without INFO does not have Redis's loop
 	return state.ParseInfo(reply)["multiplexing_api"] == "epoll"
 }

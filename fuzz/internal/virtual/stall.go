@@ -14,7 +14,7 @@ import (
 
 // This file has the rule for a turn that does not end. All fuzzers follow it.
 
-// ErrStalled says that a server did not yield in time. It may hang, or wait in a way that the library does not intercept.
+// ErrStalled says that a server did not yield in time. The server may hang, or wait in a way that the library does not intercept.
 var ErrStalled = errors.New("a server does not end its turn")
 
 // StallError is [ErrStalled] for a known node.
@@ -28,8 +28,9 @@ func (e *StallError) Error() string { return ErrStalled.Error() }
 
 func (e *StallError) Unwrap() error { return ErrStalled }
 
-// IsHang reports whether a server that has stopped with err is known to hang. That holds for a loop, which neither the machine nor the library
-// explains. Anything else is a [failure.Stall]. A run that seeks one of the two takes the other for it, because a saved input may have either name.
+// IsHang reports whether a server that has stopped with err is known to hang. That holds for a busy loop, which neither the machine's load nor the
+// library explains. Anything else is a [failure.Stall]. If a run seeks a hang or a stall, either counts as the sought failure, because a saved input
+// may carry either name.
 func IsHang(err error, sought failure.Signature) bool {
 	if sought.Halts() {
 		return sought != failure.Stall
@@ -38,13 +39,14 @@ func IsHang(err error, sought failure.Signature) bool {
 	return ok && stall.Loops
 }
 
-// busyFactor is how many times its limit a wait may take while the machine holds it up.
+// busyFactor is how many times its limit a wait may last while the machine's load holds the process up.
 const busyFactor = 12
 
-// slowTurn follows a turn that has outlasted a slice of real time.
+// slowTurn tracks a turn that has lasted longer than one slice of real time. The process is sampled at the end of each slice.
 type slowTurn struct {
 	limit time.Duration
-	// took is the time of its slices, and asleep of those in which the process has waited for neither a processor nor the disk.
+	// took is the total time of the turn's slices. asleep is the time of the slices in which the process was neither running nor waiting for a
+	// processor or the disk.
 	took, asleep time.Duration
 	// first and last are the processor time of the process at the end of the first slice and of the latest.
 	first, last time.Duration
@@ -52,7 +54,7 @@ type slowTurn struct {
 	readClock time.Duration
 }
 
-// note adds a slice, at whose end the process was in some state.
+// note adds a slice. u is the usage of the process at the end of that slice.
 func (t *slowTurn) note(u usage) {
 	if t.took == 0 {
 		t.first, t.readClock = u.used, u.used
@@ -63,7 +65,8 @@ func (t *slowTurn) note(u usage) {
 	}
 }
 
-// ruling says whether the turn is given up. The time that a process waits for the machine does not count, so the load does not change the ruling.
+// ruling says whether the turn is given up as a stall, and whether the process is in a busy loop. The time that a process waits for a busy machine
+// does not count, up to busyFactor, so the load does not change the ruling.
 func (t *slowTurn) ruling() (stalls, loops bool) {
 	used := t.last - t.first
 	if t.took >= t.limit && used >= t.limit/2 {
@@ -77,13 +80,14 @@ func (t *slowTurn) ruling() (stalls, loops bool) {
 type usage struct {
 	// used is the processor time of all its threads.
 	used time.Duration
-	// heldUp is set if one of them runs, or waits for a processor or the disk.
+	// heldUp is set if one of the threads is running, or is waiting for a processor or the disk.
 	heldUp bool
 }
 
 // usageOf is zero for a process that /proc does not show.
 func usageOf(pid int) (u usage) {
-	// These count the fields of a stat file after the name. Its times are in ticks, whose length is the same on all architectures.
+	// These are the indexes of the fields of a stat file, counted after the name. The file's times are in ticks, whose length is the same on all
+	// architectures.
 	const (
 		state, userTime, systemTime = 0, 11, 12
 		tick                        = 10 * time.Millisecond

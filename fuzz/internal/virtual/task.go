@@ -10,7 +10,7 @@ import (
 type task struct {
 	resume func() (struct{}, bool)
 	yield  func(struct{}) bool
-	// It waits until done is true, or until its deadline.
+	// A suspended task waits until done returns true, or until deadline.
 	done     func() bool
 	deadline time.Time
 	ended    bool

@@ -8,13 +8,14 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
 )
 
-// Clue is what may have made a server run a line: the commands, directives and events of one step. The zero value has nothing.
+// Clue is what may have made a server run a line: the commands, directives and events of one step. Later episodes repeat a clue to reach that line
+// again. The zero value is empty.
 type Clue struct {
 	nodes []trace.Role
 	start [][2]string
 	// directives have been set on all nodes.
 	directives [][2]string
-	// calls have reached the server together.
+	// calls are the commands that have reached the server in one write.
 	calls  [][]string
 	events []string
 	// checks has operations of [trace.Check], if the line has run after the steps.
@@ -24,7 +25,8 @@ type Clue struct {
 // Calls returns how many commands may have run the line.
 func (c Clue) Calls() int { return len(c.calls) }
 
-// ClueAt returns the clue of a step. Steps count from 1. Zero stands for the time before the first, and a number after the last for the checks.
+// ClueAt returns the clue of a step. Steps count from 1. Zero stands for the time before the first step, and a number beyond the last step stands for
+// the final checks.
 func ClueAt(t *trace.Trace, plan *reach.Plan, step int) Clue {
 	c, afterSteps := Clue{nodes: t.Nodes, start: t.Start}, step > len(t.Steps)
 	done := t.Steps[:min(step, len(t.Steps))]
@@ -65,7 +67,7 @@ func lastWrite(steps []trace.Step) (calls [][]string) {
 	return calls
 }
 
-// keptCall is a command of a clue, with the options that an act demands of it.
+// keptCall is a command of a clue that an act repeats, with the options that its new calls should have.
 type keptCall struct {
 	cmdgen.Drawable
 	options []string
@@ -114,7 +116,7 @@ func (e *episode) keptCall() (best []string) {
 	return best
 }
 
-// keepDirectives gives most directives of the clue their values again.
+// keepDirectives sets a random majority of the clue's directives to the values that they had in the clue.
 func (e *episode) keepDirectives() {
 	for _, d := range some(e, keptChance, e.clue.directives) {
 		if slices.ContainsFunc(e.directives, func(known directive) bool { return known.name == d[0] }) { // a mixed cluster has fewer

@@ -7,13 +7,14 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// dueReplies follows which requests of a connection are unanswered, the oldest first, although messages come between the replies. It goes by
-// the form of what arrives, and by no text.
+// dueReplies lists the unanswered requests of a connection, the oldest first. It keeps count even though pub/sub messages come between the replies.
+// It goes by the form of what arrives, not by the wording of replies.
 type dueReplies []dueReply
 
 type dueReply struct {
 	command string
-	// confirmations is how many answer the request if it subscribes or unsubscribes. One reply of another kind, a refusal, does so too.
+	// confirmations is the number of confirmations that are still due if the request subscribes or unsubscribes: one for each channel. A single reply
+	// of another kind, such as an error, also answers the request.
 	confirmations int
 }
 
@@ -21,7 +22,7 @@ func (d *dueReplies) add(args []string) {
 	*d = append(*d, dueReply{args[0], len(args) - 1})
 }
 
-// settle notes a reply or a message.
+// settle notes that a reply or a message has arrived, and removes the oldest request if that is now answered.
 func (d *dueReplies) settle(raw []byte, mode replyMode) {
 	if len(*d) == 0 {
 		return

@@ -15,7 +15,8 @@ import (
 // cluster of both.
 type Formats struct{ TargetRefuses, ReferenceRefuses bool }
 
-// ProbeFormats gives each build a payload of the other. That of FUNCTION DUMP has the RDB version, and needs no slot.
+// ProbeFormats gives each build a payload that the other build has made. It uses the payload of FUNCTION DUMP, which has the RDB version and needs no
+// slot.
 func ProbeFormats(ctx context.Context, target, reference *Server) Formats {
 	ofTarget, _ := exchangePayload(ctx, target.Driver, "")
 	ofReference, referenceRefuses := exchangePayload(ctx, reference.Driver, ofTarget)
@@ -26,15 +27,15 @@ func ProbeFormats(ctx context.Context, target, reference *Server) Formats {
 	return Formats{TargetRefuses: targetRefuses, ReferenceRefuses: referenceRefuses}
 }
 
-// exchangePayload returns a server's own payload, and whether it refuses another, which may be empty. A server that does not restore its
-// own says nothing about formats, and has neither result.
+// exchangePayload returns a server's own payload, and whether the server refuses the payload other, which may be empty. If a server cannot restore
+// even its own payload, that says nothing about formats, and both results are zero.
 func exchangePayload(ctx context.Context, d oracle.Driver, other string) (own string, refuses bool) {
 	ctx = register.Probing(ctx, "the probe of the RDB version", func(ctx context.Context, d oracle.Driver) { exchangePayload(ctx, d, other) })
 	n, err := feature.Start(ctx, d, specWith("probe", nil))
 	if err != nil {
 		return "", false // the first cluster reports it
 	}
-	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
+	defer func() { _ = n.Stop() }() // the driver's Close reports a node that is left over
 	conn, err := client.Dial(ctx, n.Addr(), Patience)
 	if err != nil {
 		return "", false
@@ -47,7 +48,7 @@ func exchangePayload(ctx context.Context, d oracle.Driver, other string) (own st
 	if other == "" {
 		return string(dump.Str), false
 	}
-	reply, _ := conn.Do("FUNCTION", "RESTORE", other) // the register has a crash
+	reply, _ := conn.Do("FUNCTION", "RESTORE", other) // the register notes a crash
 	return string(dump.Str), reply.IsError()
 }
 

@@ -12,17 +12,18 @@ import (
 )
 
 const (
-	// lag is how many episodes come between one and the first that may learn from it. So many can run at once, on any machine.
+	// lag is the distance from an episode to the first episode that may learn from it. That many episodes can run at once. The number is fixed, so
+	// that the aims are the same on every machine.
 	lag = 16
 	// One episode in unaimedOneIn follows no clue.
 	unaimedOneIn = 4
-	// cluesPerLine keeps a few ways to a line, so that one poor clue does not end the search there.
+	// cluesPerLine is how many clues are kept for a line. With several, one poor clue does not end the search for that line.
 	cluesPerLine = 4
 	// guideStream separates the guide's random numbers from those of the trace.
 	guideStream = 0x6775696465
 )
 
-// guide aims the episodes of a gate at the changed lines that few of them have run.
+// guide aims the episodes of a gate at the changed lines that few episodes have run.
 //
 // Invariant: the aim of episode n follows from the virtual-time episodes up to n-lag, in whichever order they have ended.
 type guide struct {
@@ -31,7 +32,8 @@ type guide struct {
 
 	mu    sync.Mutex
 	lines []line
-	// watched counts the episodes that have been learned from. next is the first that has not been, and ended has later ones.
+	// watched counts the episodes whose hits the guide has learned. next is the first episode that is not learned yet, and ended has the hits of
+	// later episodes that have already ended.
 	watched int
 	next    uint64
 	ended   map[uint64]*hits
@@ -41,10 +43,10 @@ type guide struct {
 // line is what a guide knows of a line that has breakpoints.
 type line struct {
 	breakpoints.Line
-	// runs counts the episodes that have run it, and clues has those of the latest.
+	// runs counts the episodes that have run the line. clues has the clues of the latest of those episodes.
 	runs  int
 	clues []*draw.Clue
-	// isCommon is set if all of the first episodes have run it. It is then no longer watched.
+	// isCommon is set if each of the first episodes has run the line. Later episodes do not watch such a line.
 	isCommon bool
 }
 
@@ -73,7 +75,7 @@ func newGuide(set *breakpoints.Set, lines []breakpoints.Line, first uint64, seed
 	return g
 }
 
-// slot requires g.mu.
+// slot returns the channel that delivers the aim of episode n. g.mu must be held.
 func (g *guide) slot(n uint64) chan aim {
 	if g.aims[n] == nil {
 		g.aims[n] = make(chan aim, 1)
@@ -96,7 +98,7 @@ func (g *guide) await(ctx context.Context, n uint64) (a aim) {
 	return a
 }
 
-// learn must be called once for each episode. h is nil if it was not watched.
+// learn must be called once for each episode. h is nil if the episode was not watched.
 func (g *guide) learn(n uint64, h *hits) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -126,7 +128,8 @@ func (g *guide) add(h *hits) {
 	}
 }
 
-// isGoal reports whether a line is worth aiming at. The first line of a function is, while a changed line of that has not run.
+// isGoal reports whether a line is worth aiming at. The first line of a function is a goal only as long as some changed line of that function has not
+// run.
 func (g *guide) isGoal(l *line) bool {
 	if l.runs == 0 || l.runs == g.watched || l.isCommon {
 		return false
@@ -139,7 +142,8 @@ func (g *guide) isGoal(l *line) bool {
 	return l.LeadsTo == nil
 }
 
-// choose draws a goal, with the odds of 1/runs. Lines that have run together count as one, or a long function would take all episodes.
+// choose draws the goal of episode n. A line's weight is 1/runs, which favors the lines that seldom run. Lines that have run together count as one
+// goal, or else a long function would take all episodes.
 func (g *guide) choose(n uint64) aim {
 	type group struct {
 		runs   int
@@ -167,7 +171,7 @@ func (g *guide) choose(n uint64) aim {
 	return a
 }
 
-// narrower returns the clue with fewer commands, because the others of a pipeline are noise.
+// narrower returns the clue with fewer commands, because most commands of a long pipeline have nothing to do with the line.
 func narrower(a, b *draw.Clue) *draw.Clue {
 	if b.Calls() < a.Calls() {
 		return b

@@ -13,8 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// This file tells a fix from a server that no longer gets to the bug. A fix may well refuse a command of the trigger. A reduced trace proves
-// nothing if the server refuses a step that only prepares for that, or does not know a command at all.
+// This file tells a fix from a server that merely no longer gets as far as the bug. A fix may well refuse a command of the trigger. But a reduced
+// trace that passes proves nothing if the server refuses a step that only prepares for the trigger, or does not know a command at all.
 
 // refusedMark begins the comment that lists the steps which were answered with an error when the trace was saved.
 const refusedMark = "# refused steps:"
@@ -62,7 +62,8 @@ func savedRunOf(text []byte) *savedRun {
 	return saved
 }
 
-// isSidetracked reports whether a server has refused a step that it used to accept, and that no fix would refuse in that way. saved may be nil.
+// isSidetracked reports whether a server has refused a step that was accepted when the trace was saved, and that no fix would refuse in that way.
+// saved may be nil.
 func (e *Engine) isSidetracked(saved *savedRun, t *trace.Trace, res *drive.Result) bool {
 	if saved == nil {
 		return false
@@ -76,7 +77,7 @@ func (e *Engine) isSidetracked(saved *savedRun, t *trace.Trace, res *drive.Resul
 	return false
 }
 
-// onlyPrepares reports whether a step, counted from 1, creates data for a later one, and is no part of the trigger.
+// onlyPrepares reports whether a step, counted from 1, creates data for a later step, and is no part of the trigger.
 func (ts *traits) onlyPrepares(tr *trigger, t *trace.Trace, step int) bool {
 	s := &t.Steps[step-1]
 	isOfTrigger := slices.ContainsFunc(ts.withClasses(s), func(feature string) bool { return slices.Contains(tr.own(), feature) })

@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 )
 
-// suspects lists the steps of a long trace at which a violation shows, with their numbers: the request that a server has not survived or
-// not answered, or else the last ones that name the key whose copies differ.
+// suspects lists the steps of a long trace at which a violation shows, with their numbers. These are the request that a server has not survived or
+// not answered, or else the last steps that name the key whose copies differ.
 func suspects(res *drive.Result, v *drive.Violation) string {
 	failing := []int{res.FailingStep(v)}
 	for _, c := range res.Clients {
