@@ -1,12 +1,11 @@
-// Package build gives a target the topology of a case, if the target cannot be set up as the steps say: real nodes take the place of the
-// puppets, and CLUSTER commands or the user's hook that of nodes.conf.
+// Package build gives a target the topology of a case, if the target cannot be set up as the steps say: real nodes take the place of the puppets, and
+// CLUSTER commands or the user's hook take the place of nodes.conf.
 //
-// Package plan chooses the method and says which topology each step declares, and package topology builds one on running nodes. This
-// package decides what happens at each step, through an [execute.Stage].
+// Package plan chooses the method and says which topology each step declares, and package topology builds a topology on running nodes. This package
+// decides what happens at each step, through an [execute.Stage].
 //
-// With real nodes, three things are not compared, because they follow from the way the cluster was built: epochs, the state of links, and
-// whether a node prints its own IP address. A hook also replaces CLUSTER FAILOVER, by a topology in which the replica and its master have
-// swapped roles.
+// With real nodes, three things are not compared, because they follow from the way the cluster was built: epochs, the state of links, and whether a
+// node prints its own IP address. A hook also replaces CLUSTER FAILOVER, by a topology in which the replica and its master have swapped roles.
 package build
 
 import (
@@ -80,7 +79,7 @@ func (b *Builder) Failure() *topology.Error {
 // Pending implements [execute.Builder].
 func (b *Builder) Pending() bool { return b.pending }
 
-// Directives returns the one that lets a real peer sync from a node at once, if there may be such peers.
+// Directives returns a directive that lets a real peer sync from a node without delay. It returns nil if the case has no real peers.
 func (b *Builder) Directives() [][2]string {
 	if b.method == plan.AsWritten {
 		return nil
@@ -172,8 +171,8 @@ func withOp(st *verb.Reading, op verb.Op) *verb.Reading {
 	return &other
 }
 
-// asWritten runs a step. If it is a set-up command that the server rejects, whatever it says, an older form is tried. SET-CONFIG-EPOCH is
-// skipped if clients cannot see the epoch.
+// asWritten runs a step as the case has it. If the server rejects a set-up command, with any error, asWritten tries an older form of the command. A
+// rejected SET-CONFIG-EPOCH is skipped instead if the case's clients cannot see the epoch.
 func (b *Builder) asWritten(ctx context.Context, on execute.Stage, st *verb.Reading, step *plan.Step) (execute.Output, error) {
 	out, err := on.Run(ctx, st)
 	if err != nil || !step.Setup || step.Role != plan.RoleAdmin || !out.ErrorReply {
@@ -221,7 +220,7 @@ var peerDirectives = [][2]string{{"cluster-node-timeout", "60000"}}
 
 // command sends a CLUSTER command of the case, once the peer that it names is ready for it.
 func (b *Builder) command(ctx context.Context, on execute.Stage, st *verb.Reading, step *plan.Step) (execute.Output, error) {
-	if peer := step.After.Node(step.Meets); peer != nil && peer.Master != "" { // a real replica cannot exist before it has met the others
+	if peer := step.After.Node(step.Meets); peer != nil && peer.Master != "" { // a real replica must meet the others first
 		return execute.Output{Kind: "ok", Lines: st.Step.Expect}, b.apply(ctx, on, step.After)
 	} else if peer != nil {
 		if err := b.apply(ctx, on, topology.Topology{*peer}); err != nil {

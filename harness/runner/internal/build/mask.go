@@ -21,8 +21,8 @@ var (
 	portLine   = lazyre.New(`^ *:\$(\w+)\.port$`)
 )
 
-// Mask hides what depends on how the topology was built: epochs, link states, and whether a node has learned its own IP address. A line
-// that differs from the expected one only in these is replaced by it. It returns the mask's name if any line was replaced.
+// Mask hides what depends on how the topology was built: epochs, link states, and whether a node has learned its own IP address. A line that differs
+// from the expected line only in these respects is replaced by the expected line. Mask returns the mask's name if any line was replaced.
 func (b *Builder) Mask(lines []string) (used []string) {
 	if b.method == plan.AsWritten && !b.withoutEpochs {
 		return nil
@@ -60,14 +60,14 @@ func withoutBuild(line string) string {
 	return strings.TrimSuffix(line, text) + row.String()
 }
 
-// isOwnIP reports whether one line is an empty string and the other the address of all nodes.
+// isOwnIP reports whether two lines are the same, except that one may have an empty string where the other has the IP address that all nodes share.
 func isOwnIP(a, b string) bool {
 	return strings.Replace(a, `"`+names.RecordedHost+`"`, `""`, 1) == strings.Replace(b, `"`+names.RecordedHost+`"`, `""`, 1) &&
 		strings.HasSuffix(a, `"`)
 }
 
-// nodeAt returns the name of the node that line i of a reply describes, or "". In CLUSTER SLOTS and CLUSTER SHARDS, a node is an array or
-// map that has the node's port as an element. The innermost one around the line counts.
+// nodeAt returns the name of the node that line i of a reply describes, or "". In CLUSTER SLOTS and CLUSTER SHARDS, a node is an array or map that
+// has the node's port as an element. The innermost such node around the line counts.
 func nodeAt(reply []string, i int) string {
 	for i >= 0 {
 		parent := parentOf(reply, i)

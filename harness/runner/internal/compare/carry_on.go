@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
-// carryOn decides whether a case that has failed is over. It goes on while that is cheap and means something, so that a reworded error or a
-// missing command does not hide a worse difference in a later step. The case has failed whatever follows. rest are the steps after st.
+// carryOn decides whether a case that has failed is over. The case goes on as long as further steps are cheap and meaningful, so that a reworded
+// error or a missing command does not hide a worse difference in a later step. The case has failed whatever follows. rest has the steps after st.
 func (j *Judge) carryOn(st *verb.Reading, rest []*verb.Reading, step *verdict.Step, seen Observed) {
 	if j.res.Verdict != verdict.Fail || !j.looksFurther() {
 		return
@@ -41,7 +41,8 @@ func unaligned(a *verdict.Answer, seen Observed) bool {
 	return noReply(a.Lines) || seen.Unreadable || a.Surplus
 }
 
-// changesNothing reports whether the reference has refused a command, or was only asked about one.
+// changesNothing reports whether a command has left the reference's state as it was: the reference has refused the command, or it is a subcommand of
+// COMMAND, which only reads.
 func changesNothing(command *verb.Command, want []string) bool {
 	return len(want) == 1 && strings.HasPrefix(want[0], "-") || isSubcommandOf("COMMAND", command.Words)
 }

@@ -1,8 +1,8 @@
-// Package compare judges the answers to each step of a case: the target's against the reference's, the expected block and the recordings of
-// other servers. A [Judge] keeps the verdict of the case, and says whether it can go on.
+// Package compare judges the answers to each step of a case: the target's against the reference's, the expected block and the recordings of other
+// servers. A [Judge] keeps the verdict of the case, and says whether the case can go on.
 //
-// It runs nothing, and sees only the answers of one run. Its caller names the causes of a difference, and internal/harness/judge decides whether
-// one that may be noise counts, and makes every later change to a verdict.
+// The package runs nothing, and sees only the answers of one run. Its caller names the causes of a difference, and internal/harness/judge decides
+// whether a difference that may be noise counts, and makes every later change to a verdict.
 package compare
 
 import (
@@ -21,14 +21,14 @@ import (
 
 // Config says how the answers of a case are judged.
 type Config struct {
-	// Oracle is the live oracle. If it is nil, the expected blocks stand for it.
+	// Oracle identifies the live reference. If it is nil, the expected blocks of the case stand in for the reference.
 	Oracle *oracle.Identity
-	// Foreign is set if the case was not recorded from that oracle, which then decides alone.
+	// Foreign is set if the case was recorded from another server than the live reference. The live reference then decides alone.
 	Foreign bool
-	// Reference is the kind of the reference. Either of two builds may run alone, and any oracle is then foreign.
+	// Reference is the kind of the reference. With two builds, either build may run alone, and the reference always counts as foreign.
 	Reference refkind.Kind
-	// Substitute is set if that oracle only stands in for the recorded server. If it departs from the recording where the target differs
-	// from it, the case ends as inconclusive, with [verdict.Result].Changed set.
+	// Substitute is set if the live reference only stands in for the recorded server. If the substitute departs from the recording in a step in which
+	// the target differs from the substitute, the case ends as inconclusive, with [verdict.Result].Changed set.
 	Substitute bool
 	// Explore compares the target with the oracle alone. Expected blocks serve only as the conditions of wait and hold.
 	Explore bool
@@ -38,10 +38,10 @@ type Config struct {
 	OldChecks bool
 	// Omit is removed from received packets before they are compared.
 	Omit bus.Omit
-	// Causes names the differences of a step, each with the reason why it is accepted, if it is. If it is nil, any failure ends the case.
+	// Causes names the differences of a step, each with the reason why it is accepted, if it is. If Causes is nil, any failure ends the case.
 	Causes func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause
-	// Plan is set if the target was probed. A failed set-up then means that the case is not run, and Accept returns its cause with Known
-	// set if the baseline lists it.
+	// Plan is set if the target was probed. A failed set-up then means that the case is not run. Accept takes the cause of such a failed set-up, and
+	// returns it with Known set if the baseline lists the cause.
 	Plan   *plan.Plan
 	Accept func(c *scenario.Case, cause verdict.Cause) verdict.Cause
 	// Defense describes the last defense that a target node has recorded, or returns "". It is nil unless the mode is hardened.
@@ -52,7 +52,7 @@ type Config struct {
 type Observed struct {
 	// Unreadable is set if the reply was malformed or too large.
 	Unreadable bool
-	// Impossible is not empty if the server made the step impossible. It takes the place of the answer.
+	// Impossible is not empty if the server has made the step impossible, for example by closing a link. The text then takes the place of the answer.
 	Impossible string
 	// LastLogLine is the last line in the log of a server that has refused to start.
 	LastLogLine string
@@ -89,8 +89,8 @@ func New(c *verb.Case, res *verdict.Result, cfg Config) *Judge {
 // Over reports whether a step has ended the case.
 func (j *Judge) Over() bool { return j.over }
 
-// Reaches reports whether a reference can judge a step, and ends the case if none can. The number after that of the last step stands
-// for the checks at the end.
+// Reaches reports whether a reference can judge a step, and ends the case if no reference can. The last step's number plus one stands for the checks
+// at the end.
 func (j *Judge) Reaches(number int) bool {
 	if why := j.unrecorded(number); why != "" {
 		j.res.Inconsistent = j.c.Inconsistent && j.res.Verdict == verdict.Pass
@@ -152,7 +152,7 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 	return true
 }
 
-// Finish names the faults, whose causes need the servers' logs, and sets the reason code.
+// Finish is called once the servers' logs are available. It names the causes of crashes and hangs, which need those logs, and sets the reason code.
 func (j *Judge) Finish() {
 	if j.cfg.Reference == refkind.OtherBuild {
 		judge.Settle(j.res)

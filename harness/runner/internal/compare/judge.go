@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Check sets the verdict of a step, and that of the case if the step decides it. Unlike [Judge.Step], it also takes a step that is not
-// one of the case, and does not add it to the result.
+// Check sets the verdict of a step, and the verdict of the case if the step decides that too. Unlike [Judge.Step], Check also takes a step that the
+// case does not contain, and does not add the step to the result.
 func (j *Judge) Check(step *verdict.Step) {
 	step.Verdict = judgeStep(step)
 	if j.cfg.Explore && step.Verdict == verdict.Fail && !step.Faulty() && step.Oracle != nil &&
@@ -130,8 +130,8 @@ func fatal(step *verdict.Step) bool {
 	return t != nil && t.Fault != nil && (t.Fault.Kind == verdict.FaultCrash || t.Fault.Kind == verdict.FaultHang)
 }
 
-// judgeStep compares the oracle, the target and the recording. The oracle is right unless the other two agree against it. A fault of the
-// oracle has its own verdict and never counts against the target.
+// judgeStep compares the oracle, the target and the recording. The oracle is right unless the other two agree against it. A failure of the oracle has
+// its own verdict and never counts against the target.
 func judgeStep(step *verdict.Step) verdict.Verdict {
 	o, t := step.Oracle, step.Target
 	switch {

@@ -11,14 +11,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Two builds are compared with each other alone, by rules that do not ask which is which. The case goes on as long as both can.
+// Two builds are compared only with each other, by rules that treat both alike. The case goes on as long as both builds can go on.
 
 // judgePair is [Judge.Step] for two builds.
 func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 	alone := &verdict.Answer{Lines: cmp.Or(step.Oracle, step.Target).Lines}
 	o, t := cmp.Or(step.Oracle, alone), cmp.Or(step.Target, alone)
 	same := slices.Equal(o.Lines, t.Lines)
-	if !same && len(o.Lines) > 0 && len(t.Lines) > 0 { // what only one of them lacks is a difference
+	if !same && len(o.Lines) > 0 && len(t.Lines) > 0 { // if only one lacks something, they differ
 		o.Lacks, t.Lacks, step.Want = "", "", o.Lines
 	}
 	if !same {
@@ -82,13 +82,13 @@ func waitedInVain(st *verb.Reading, got []string) bool {
 	return (polls || noReply(got)) && !slices.Equal(got, st.Step.Original())
 }
 
-// broken reports whether a side has broken an invariant, and can go on.
+// broken reports whether a side has broken an invariant, which still lets that side go on with the case.
 func broken(a *verdict.Answer) bool {
 	return a.Fault != nil && a.Fault.Kind == verdict.FaultInvariant && !a.Fault.Timing
 }
 
-// postponeShared removes an invariant that the reference breaks, alone or with the target, from a step whose answers differ, so that it does not hide them. An invariant
-// stays broken, and a later step reports it.
+// postponeShared is for a step whose answers differ. If the reference has also broken an invariant there, alone or together with the target,
+// postponeShared removes that failure so that it does not hide the difference. An invariant stays broken, so a later step reports it.
 func postponeShared(o, t *verdict.Answer) {
 	if !broken(o) {
 		return

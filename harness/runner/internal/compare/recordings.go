@@ -16,19 +16,19 @@ import (
 // A target may be held to the recorded answers of other servers: to those of any server (AllowAny), or to those that a baseline names
 // (AllowLike). Either way the steps run as they did for the recordings, so a wait waits for Redis's answer, and its last answer counts.
 
-// recordings is the state of those comparisons in one case.
+// recordings is the state of the comparisons with other servers' recorded answers in one case.
 type recordings struct {
 	any  *panel.Panel // nil without AllowAny
 	all  []*panel.Recording
 	like []*likeness
-	own  []*panel.Recording // those of AllowLike, and of AllowAny that of the target's own release
+	own  []*panel.Recording // from AllowLike, and from AllowAny the target's own series
 	step int                // the number of the current step
 }
 
 // likeness is a server that the user's baseline names.
 type likeness struct {
 	*panel.Recording
-	// followed is set if the target gave the server's answer the last time that this was not Redis's.
+	// followed is set if the target gave this server's answer in the latest step in which this server and Redis differ.
 	followed bool
 }
 
@@ -43,7 +43,7 @@ func (j *Judge) AllowAny(all []*panel.Recording, target oracle.Identity) {
 	}
 }
 
-// AllowLike adds the servers whose answers the baseline accepts. The case stops where they have none.
+// AllowLike adds the servers whose answers the baseline accepts. The case stops at a step for which such a server has no recorded answer.
 func (j *Judge) AllowLike(like []*panel.Recording) {
 	j.recordings.own = append(j.recordings.own, like...)
 	for _, rec := range like {
@@ -51,7 +51,8 @@ func (j *Judge) AllowLike(like []*panel.Recording) {
 	}
 }
 
-// overridden reports whether an override takes the answers to a step out of the comparison. None covers a fault, or a reply that is missing.
+// overridden reports whether an override takes the answers to a step out of the comparison. No override covers a failure, such as a crash, or a
+// missing reply.
 func (j *Judge) overridden(number int, step *verdict.Step) bool {
 	if step.Faulty() || step.Target == nil || j.c.Header.TargetOnly || noReply(step.Target.Lines) && !noReply(step.Want) {
 		return false
@@ -69,7 +70,8 @@ func (j *Judge) Alternatives(number int) (out [][]string) {
 	return out
 }
 
-// HasAlternatives reports whether any of the servers answers a step otherwise, which may be a wait that runs out.
+// HasAlternatives reports whether any of the other servers answers some step differently from the expected block. Such a step may be a wait that
+// times out.
 func (j *Judge) HasAlternatives() bool {
 	return slices.ContainsFunc(j.recordings.all, func(rec *panel.Recording) bool { return len(rec.Answers) > 0 })
 }
@@ -164,8 +166,8 @@ func (j *Judge) stopEarly(why string, reason outcome.Outcome) {
 	}
 }
 
-// Conclude keeps a case from passing on the word of servers that lack a command of it. lacks are the features that the case needs and the
-// reference does not have.
+// Conclude skips a case that would pass only by agreeing with servers that lack one of the case's commands. lacks has the features that the case
+// needs and the reference does not have.
 func (j *Judge) Conclude(lacks feature.Set) {
 	why := j.missingCommand.need
 	if p := j.recordings.any; p != nil && (j.res.Verdict == verdict.Pass || j.res.Verdict == verdict.Known && !j.over) {

@@ -15,7 +15,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// StableAnswers is the need of a case in which an earlier recording found the reference to be inconsistent.
+// StableAnswers returns the words after "needs" in the reason for skipping a case in which an earlier recording found the reference's answers to
+// vary.
 func StableAnswers(id oracle.Identity) string {
 	return "the same answers in every run, which " + id.Short() + " does not give: " + panel.Inconsistent
 }
@@ -28,7 +29,7 @@ func Unrecorded(c *verb.Case) outcome.Outcome {
 	return outcome.Unrecorded
 }
 
-// unrecorded returns why the reference's recording ends before a step and the case with it, or "".
+// unrecorded returns why the case must end before a step, if the reference's recording ends there. Otherwise it returns "".
 func (j *Judge) unrecorded(number int) string {
 	switch from := j.c.UnrecordedFrom; {
 	case from == 0 || number < from:
@@ -71,8 +72,8 @@ func departure(op *verb.Reading, step *verdict.Step) string {
 	return ""
 }
 
-// voidedBySubstitute ends the case if the sides differ in a step that the substitute has changed, and reports whether it did. A crash, a
-// hang or a broken invariant of the target counts all the same.
+// voidedBySubstitute ends the case if the sides differ in a step in which the substitute reference departs from the recording, and reports whether it
+// did. A crash, a hang or a broken invariant of the target counts all the same.
 func (j *Judge) voidedBySubstitute(step *verdict.Step) bool {
 	o, t := step.Oracle, step.Target
 	if j.departure == "" || j.res.Verdict == verdict.Fail || t.Fault != nil && t.Fault.Kind != verdict.FaultHarness ||
@@ -104,11 +105,13 @@ func noteMissingReply(op *verb.Reading, a *verdict.Answer, id oracle.Identity) {
 // case cannot pass. If the target lacks the command too, the case goes on, and a later difference counts.
 type missingCommand struct {
 	need string // the reason for skipping the case; empty if the reference has known every command
-	// offScript is set if Redis executed such a command, so that later steps may wait in vain.
+	// offScript is set if Redis, in the recording, executed a command that this reference does not know. Later steps may then wait in vain for the
+	// command's effect.
 	offScript bool
 }
 
-// blocks returns why a step cannot be judged, or "". One that only asks can be: it does not wait for an effect of earlier steps.
+// blocks returns why a step cannot be judged after the missing command, or "". A command or a snapshot can still be judged, because neither waits for
+// an effect of earlier steps.
 func (m missingCommand) blocks(op *verb.Reading) string {
 	if !m.offScript || verb.Has[*verb.Command](op) || verb.Has[*verb.Snapshot](op) {
 		return ""
@@ -121,8 +124,8 @@ func (j *Judge) MissesCommand() bool {
 	return j.missingCommand.need != "" && j.cfg.Reference != refkind.OtherBuild
 }
 
-// noteMissingCommand inspects the reference's answer to a step. unknown is set if the step is not to be judged, and skip says why the case
-// ends with it.
+// noteMissingCommand inspects the reference's answer to a step. unknown is set if the step is not to be judged, and skip, unless it is empty, says
+// why the case ends at that step.
 func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (unknown bool, skip string) {
 	if !j.cfg.Foreign && op.Step.Replaced == nil || step.Target == nil || step.Faulty() || verb.Has[*verb.Row](op) {
 		return false, ""
@@ -143,7 +146,7 @@ func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (unknow
 	m := &j.missingCommand
 	m.need, m.offScript = cmp.Or(m.need, need), m.offScript || !panel.IsError(redis)
 	if !slices.Equal(step.Target.Lines, answer) && !panel.IsError(step.Target.Lines) {
-		return true, need // the target has executed it
+		return true, need // the target has executed the command
 	}
 	return true, ""
 }
@@ -152,7 +155,8 @@ func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (unknow
 // It is 0 until then. From there on the script's lines may be wrong for the reference, which then closes the connection.
 type outOfStep int
 
-// note ends the case at a write that finds such a connection closed on either side: a write races with the close, so its answer varies.
+// note tracks whether the script is out of step, and from then on ends the case at a write that finds the connection closed on either side. A write
+// races with the close, so its answer varies.
 func (o *outOfStep) note(op *verb.Reading, step *verdict.Step, id oracle.Identity) {
 	differs := func(a *verdict.Answer) bool {
 		return a != nil && a.Fault == nil && !slices.Equal(a.Lines, op.Step.Expect)

@@ -54,7 +54,8 @@ func (j *Judge) judgeRow(row *verb.Row, step *verdict.Step) {
 	}
 }
 
-// wantOfAny returns the block of a row in which each cell has the target's answer if any recording has it, and otherwise the expected one.
+// wantOfAny returns the expected block for a row. A cell gets the target's answer if any recording has that answer, and otherwise keeps the expected
+// answer.
 func (j *Judge) wantOfAny(number int, step *verdict.Step) []string {
 	cells := j.sheet.Cells(step.Line)
 	want, got := matrix.Decode(cells, step.Want), matrix.Decode(cells, step.Target.Lines)

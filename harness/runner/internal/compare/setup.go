@@ -40,8 +40,8 @@ func (j *Judge) judgeUnbuilt(step *verdict.Step, seen Observed) bool {
 	return true
 }
 
-// judgeImpossible judges a step. If the target made it impossible, that is a difference rather than an inconclusive result, and ends
-// the case.
+// judgeImpossible judges a step. If the target has made the step impossible, that is a difference rather than an inconclusive result, and ends the
+// case.
 func (j *Judge) judgeImpossible(step *verdict.Step, seen Observed) {
 	t := step.Target
 	if j.cfg.Plan == nil || t == nil || seen.Impossible == "" || j.res.Verdict != verdict.Pass {
@@ -85,8 +85,8 @@ func (j *Judge) endsForRefusal(st *verb.Reading, step *verdict.Step, seen Observ
 	return true
 }
 
-// judgeSilence ends a case after a command that got no reply, if the baseline lists that difference. Every later command on that
-// connection would wait as long, or take the reply of the one before it.
+// judgeSilence ends a case after a command that got no reply, if the baseline lists that difference. Every later command on that connection would
+// wait as long, or receive the reply to the command before it.
 func (j *Judge) judgeSilence(st *verb.Reading, step *verdict.Step) {
 	if verb.Has[*verb.Command](st) && j.cfg.Plan != nil && !j.over && step.Verdict == verdict.Known &&
 		verb.Is(step.Target.Lines, verb.Nothing) && !slices.Equal(step.Want, step.Target.Lines) {
@@ -94,8 +94,8 @@ func (j *Judge) judgeSilence(st *verb.Reading, step *verdict.Step) {
 	}
 }
 
-// judgeDelay ends a case after a wait or hold with an accepted difference, if a timer of the server is running. Such a step takes another
-// time than the case has planned, and the machine's load would decide whether the next steps come before or after the timer's end.
+// judgeDelay ends a case after a wait or hold with an accepted difference, if a timer of the server is running. Such a step does not take the time
+// that the case has planned for, and the machine's load would decide whether the next steps come before or after the timer's end.
 func (j *Judge) judgeDelay(st *verb.Reading, step *verdict.Step) {
 	if j.cfg.Plan == nil || j.over || step.Verdict != verdict.Known || step.Faulty() {
 		return

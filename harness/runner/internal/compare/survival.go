@@ -44,7 +44,8 @@ func (j *Judge) mayBlock(op *verb.Reading) bool {
 	})
 }
 
-// finishSurvival keeps a target-only case from passing if the target never got its packets, and says if Redis has the bug that it shows.
+// finishSurvival skips a target-only case that would pass although the target never got the case's packets. For a failed case, it adds a remark on
+// how the failure relates to Redis's known bug.
 func (j *Judge) finishSurvival() {
 	switch res := j.res; {
 	case res.Verdict == verdict.Pass && j.unsent != 0:
@@ -59,7 +60,7 @@ func (j *Judge) finishSurvival() {
 	}
 }
 
-// RedisBugRemark says how a fault in a case relates to the known bug of Redis that the case triggers. It is empty if there is none.
+// RedisBugRemark says how a failure in a case relates to the known bug of Redis that the case triggers. It returns "" if the case names no such bug.
 func RedisBugRemark(c *scenario.Case, step *verdict.Step, f *verdict.Fault) string {
 	bug := c.Header.RedisBug
 	atRestart := step.Line == 0 ||

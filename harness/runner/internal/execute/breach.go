@@ -8,9 +8,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
-// An invariant stays broken, so only one step reports it. In the others it is set aside, and the checks after it go on.
+// An invariant stays broken, so only the first step that shows it reports it. In later steps that failure is set aside, so that the remaining checks
+// can go on.
 
-// Breach is a check that has failed, and that was set aside.
+// Breach is a failed check that was set aside, because its invariant was already known to be broken.
 type Breach struct {
 	Side      verdict.Source
 	Line      int // of the step after which the check was made; zero after the last
@@ -18,7 +19,7 @@ type Breach struct {
 	Fault     verdict.Fault
 }
 
-// Breaches returns those of all sides, each side's in their order.
+// Breaches returns the breaches of all sides. Those of one side are in the order in which they occurred.
 func (l *Lockstep) Breaches() (all []Breach) {
 	for _, s := range l.sides {
 		all = append(all, s.breaches...)
@@ -26,7 +27,7 @@ func (l *Lockstep) Breaches() (all []Breach) {
 	return all
 }
 
-// NoteReported sets aside, from the next step on, the broken invariants that a judged step has.
+// NoteReported notes the broken invariants that a judged step has reported, so that later steps set them aside.
 func (l *Lockstep) NoteReported(step *verdict.Step) {
 	for _, s := range l.sides {
 		if a := s.answerIn(step); a != nil && a.Fault != nil && staysBroken(a.Fault) {

@@ -20,7 +20,7 @@ type budget struct {
 	waiting int               // queued sides; the timer is paused while there are any
 }
 
-// withBudget returns a context that is canceled, with a cause that says so, when d is spent.
+// withBudget returns a context that is canceled, with a cause that names the deadline, when the budget d is spent.
 func withBudget(ctx context.Context, d time.Duration) (context.Context, *budget, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	b := &budget{after: func(left time.Duration) slowdown.Deadline { return slowdown.After(ctx, left) }}

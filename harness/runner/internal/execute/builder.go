@@ -9,11 +9,11 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// A Builder comes between a side and its steps, in order to set a case up in another way than they say.
+// A Builder intercepts the steps of one side, in order to set a case up in another way than the steps say.
 type Builder interface {
 	// Run performs a step, or what takes its place.
 	Run(ctx context.Context, on Stage, st *verb.Reading) (Output, error)
-	// Directives returns those that every node gets before its own.
+	// Directives returns the directives that every node gets before the node's own.
 	Directives() [][2]string
 	// Pending reports whether the nodes wait for their topology. They may answer nothing sensible until then, and are not checked.
 	Pending() bool

@@ -53,14 +53,14 @@ func (c *call) mayHang() bool {
 	return c.mustAnswer() && c.awaitsReply()
 }
 
-// awaitsReply reports whether silence is unexpected. On the reference that holds only for a command, because what it receives in other
-// steps defines the right answer.
+// awaitsReply reports whether it is unexpected for the step to get no reply. On the reference, that holds only for a command. In any other step,
+// whatever the reference does defines the right answer.
 func (c *call) awaitsReply() bool {
 	expectsSilence := slices.Contains(slices.Concat(c.Step.Expect, c.Step.Original()), verb.Nothing)
 	return !expectsSilence && (c.side.underTest() || verb.Has[*verb.Command](c.Reading))
 }
 
-// dispatch runs the op of the step. Each verb has a file here, and one of the same name in package verb.
+// dispatch runs the op of the step. Each verb has a file in this package, and a file of the same name in package verb.
 func (c *call) dispatch(ctx context.Context) (Output, error) {
 	switch op := c.Op.(type) {
 	case *verb.StartNode:

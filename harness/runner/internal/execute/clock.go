@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// fastClock speeds up the clock of a side's nodes while a step waits for one of their timers. Between waits the clock runs in real time, so
+// fastClock speeds up the clock of a side's nodes while a step waits for one of those nodes' timers. Between waits the clock runs in real time, so
 // steps that must finish before a timer fires have as long as usual.
 type fastClock struct {
 	speed int // the speed-up during a wait; 1 means none
@@ -69,7 +69,7 @@ func (t *fastClock) now() oracle.Pace {
 	return t.setting
 }
 
-// join adds a node that was started with the setting from now. No step may be waiting.
+// join adds a node that was started with the setting that [fastClock.now] returned. No step may be waiting meanwhile.
 func (t *fastClock) join(n oracle.Node) {
 	if p, ok := n.(oracle.PacedNode); ok && t.speed > 1 {
 		t.nodes = append(t.nodes, p)

@@ -26,7 +26,7 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 	if lacks := c.node.lacksTLS(ctx, args); lacks != "" {
 		return Output{Lines: []string{"not sent"}, lacks: lacks}, nil
 	}
-	if slices.Contains(c.Step.Expect, verb.Nothing) { // a blocked command might end in a longer wait
+	if slices.Contains(c.Step.Expect, verb.Nothing) { // keep the wait short, or a blocked command might end
 		ctx = slowdown.Unwatched(ctx)
 	}
 	defer c.side.clock.accelerate(blockThreshold)()
@@ -38,14 +38,15 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 		err = c.node.checkWrites(ctx)
 	}
 	if c.side.referenceKind == refkind.OtherBuild && out.replyPending && !slices.Contains(c.Step.Original(), verb.Nothing) {
-		c.node.conns[c.Conn].Close() // later commands would wait as long, or take this one's reply
+		c.node.conns[c.Conn].Close() // later commands would wait as long, or get this reply
 		if err == nil && c.mustAnswer() {
 			err = c.node.pingEachThread(ctx)
 		}
 	}
 	c.node.followPort(ctx, args, out)
 	if conn := c.node.conns[c.Conn]; err == nil && !conn.Closed() && !out.replyPending && c.node.unread[conn] == 0 {
-		// A stray reply mostly comes in one segment with the one before it. Looking for a later one takes time, so it needs a reason.
+		// A surplus reply mostly arrives in the same TCP segment as the proper reply. Waiting for a later surplus reply takes time, so that is done
+		// only if the target's answer is wrong.
 		out.surplus = conn.Surplus(c.side.underTest() && !slices.Equal(c.side.canonical(out).Lines, c.Step.Expect))
 	}
 	return out, err
@@ -184,7 +185,7 @@ func keyPlaces(table resp.Value) resp.Value {
 	return resp.Value{Kind: resp.Bulk, Str: fmt.Appendf(text, "malformed-entries:%d\n", malformed)}
 }
 
-// keepFields reduces a text of field:value lines, a map, or a list of maps, to the named ones.
+// keepFields reduces a text of field:value lines, a map, or a list of maps, to the named fields.
 func keepFields(v resp.Value, fields []string) (resp.Value, error) {
 	if fields == nil || v.IsError() {
 		return v, nil
@@ -270,7 +271,7 @@ func (c *call) recvReplies(ctx context.Context, op *verb.Recv) (Output, error) {
 	return out, nil
 }
 
-// hasWord reports whether a word is empty or an element of v.
+// hasWord reports whether word is an element of v. An empty word matches any value.
 func hasWord(v resp.Value, word string) bool {
 	return word == "" || slices.ContainsFunc(v.Elems, func(e resp.Value) bool { return string(e.Str) == word })
 }
