@@ -6,7 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
 )
 
-// readCounts returns the reading of each node. It is nil for one that cannot be asked; the checks that follow find a crash or a hang.
+// readCounts returns the counters of each node. A node that cannot be asked gets nil; if it has crashed or hangs, the checks that follow find that.
 func (s *side) readCounts(ctx context.Context) map[string]counts.Reading {
 	out := map[string]counts.Reading{}
 	for name, n := range s.nodes {

@@ -12,7 +12,7 @@ func (c *call) partition(ctx context.Context, p *verb.Partition) (Output, error)
 		if !n.reachable() {
 			continue
 		}
-		// The case may have changed its id.
+		// The case may have changed the node's id, by which the relays recognize its packets.
 		if err := c.side.learnID(ctx, n); err != nil {
 			return Output{}, err
 		}

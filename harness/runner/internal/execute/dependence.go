@@ -10,15 +10,16 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// refusals follows the commands that the last side has refused although they should have changed something. It is zero until the first.
+// refusals tracks the commands that the last side has refused although they should have changed something. A later step that waits for the effect of
+// such a command then waits only briefly. The zero value has no refusals.
 type refusals struct {
-	// byActor has the line of the last one on each connection.
+	// byActor has the line of the last refused command on each connection.
 	byActor map[string]int
-	// latest is the line of one that only waits have followed, or zero.
+	// latest is the line of the last refused command, as long as only waiting steps have followed it. Otherwise it is zero.
 	latest int
 }
 
-// note follows a step. want is the answer of a server that executes it.
+// note updates the refusals after a step. want is the answer of a server that executes the step, and got is the last side's answer.
 func (r *refusals) note(st *verb.Reading, want, got []string) {
 	switch {
 	case isRefused(st, want, got):
@@ -47,8 +48,8 @@ func isRefused(st *verb.Reading, want, got []string) bool {
 	return false
 }
 
-// neededBy returns the line of the refused command whose effect a step waits for, or zero. That is the command right before it, or
-// one on the connection that it reads.
+// neededBy returns the line of the refused command whose effect a step waits for, or zero. That is a refused command right before the step, or else
+// the last refused command on the connection that the step reads.
 func (r *refusals) neededBy(st *verb.Reading) int {
 	if !verb.Awaits(st) {
 		return 0
@@ -56,11 +57,11 @@ func (r *refusals) neededBy(st *verb.Reading) int {
 	return cmp.Or(r.latest, r.byActor[st.Step.Actor])
 }
 
-// noteRefusal follows a step that all sides have answered.
+// noteRefusal updates the refusals after a step that all sides have answered.
 func (l *Lockstep) noteRefusal(st *verb.Reading, step *verdict.Step) {
 	switch {
 	case l.cfg.Reference == refkind.OtherBuild && len(l.sides) == 2 && !slices.Equal(step.Oracle.Lines, step.Target.Lines):
-		l.refusals.note(st, nil, nil) // one of them may have executed it
+		l.refusals.note(st, nil, nil) // one of the builds may have executed the command
 	case l.cfg.Reference == refkind.OtherBuild:
 		l.refusals.note(st, step.Want, cmp.Or(step.Target, step.Oracle).Lines)
 	case step.Target != nil:

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/dataset"
 )
 
-// expirySlack is how far the expiry times of two sides may be apart. A digest covers only whether a key has one.
+// expirySlack is how far the expiry times of two sides may be apart. A digest covers only whether a key has an expiry time.
 const expirySlack = 24 * time.Hour
 
 // AsksForDigest reports whether a step is DEBUG DIGEST or DEBUG DIGEST-VALUE.
@@ -23,8 +23,8 @@ func AsksForDigest(st *verb.Reading) bool {
 	return strings.HasPrefix(verb.CommandKind([]string{c.Words[0].String(), c.Words[1].String()}), "DEBUG DIGEST")
 }
 
-// CompareData returns the first difference in the data of which two sides have just given their digests. Its A is the oracle's value.
-// It reads every key, which changes the nodes' counters and idle times.
+// CompareData is called after the two sides have answered a step that asks for a digest. It returns the first difference in the data behind those
+// digests, in which A is the reference's value. It reads every key, which changes the nodes' counters and idle times.
 func (l *Lockstep) CompareData(ctx context.Context, st *verb.Reading) (_ dataset.Difference, found bool) {
 	var data [2]dataset.Data
 	var digests [2]map[string]string

@@ -39,7 +39,8 @@ func (n *node) repairDisk(disk oracle.Disk) (err error) {
 	return err
 }
 
-// unlessUnsupported returns the answer of a step that only some drivers support. On the others the case is skipped; what names the need.
+// unlessUnsupported returns the answer of a step that only some drivers support. If err says that this driver does not, the answer makes the case
+// skip, and what names the missing ability.
 func (n *node) unlessUnsupported(what string, err error) (Output, error) {
 	if !errors.Is(err, errors.ErrUnsupported) {
 		return ok, err

@@ -37,8 +37,8 @@ func (c *call) fenceLink(ctx context.Context, op *verb.Fence) (Output, error) {
 // FencePacket returns the words that describe the packet of a fence.
 func FencePacket() []string { return []string{fenceType.String(), "ver=" + fenceVersion} }
 
-// fence sends fence packets and waits until the node has counted them. Earlier packets of the same type, on any link, may still be
-// uncounted, so it sends one more than there are of those.
+// fence sends fence packets and waits until the node has counted them. Earlier packets of the same type, on any link, may still be uncounted, so
+// fence sends one packet more than the number of those.
 func (c *call) fence(ctx context.Context, link string, within time.Duration) (Output, error) {
 	n, a := c.node, c.puppet
 	count := 1
@@ -64,7 +64,7 @@ func (c *call) fence(ctx context.Context, link string, within time.Duration) (Ou
 		if end.Passed() {
 			end = slowdown.After(ctx, c.side.overtime(ctx))
 		}
-		late := end.Passed() // an answer that was held up says nothing about the time since it was asked for
+		late := end.Passed() // read first: a delayed answer may be older than the deadline
 		now, err := n.counted(ctx)
 		switch {
 		case err != nil:

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// followPort makes new connections go to the port that a successful CONFIG SET has given the node.
+// followPort makes new connections go to the client port that a successful CONFIG SET has given the node.
 func (n *node) followPort(ctx context.Context, args []string, reply Output) {
 	if reply.Kind != "CONFIG SET" || !slices.Equal(reply.Lines, []string{"+OK"}) {
 		return
@@ -45,8 +45,8 @@ type moved struct {
 
 func (m moved) Addr() netip.AddrPort { return netip.AddrPortFrom(m.Node.Addr().Addr(), m.port) }
 
-// reservePorts reserves a pair of ports until the side closes, and passes it to use. The reservation binds only other slotdiff processes:
-// if use finds that an unrelated process has the ports, another pair is tried. what names their user in errors.
+// reservePorts reserves a pair of ports until the side closes, and passes it to use. The reservation binds only other slotdiff processes: if use
+// finds that an unrelated process has the ports, another pair is tried. what names the user of the ports in errors.
 func (s *side) reservePorts(what string, use func(*oracle.Port) error) error {
 	for try := 0; ; try++ {
 		port, err := oracle.AcquirePort()

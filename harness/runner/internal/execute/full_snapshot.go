@@ -45,12 +45,14 @@ func (c *call) fullSnapshot(ctx context.Context) (Output, error) {
 	return Output{Kind: mask.NodeSnapshot, Lines: lines}, fault
 }
 
-// mayHaveShardsBug reports whether a server is not known to be free of the bug. A fork may have it without being in the table.
+// mayHaveShardsBug reports whether a server is not known to be free of the bug [bugs.ShardsWithoutShardIDs]. A fork of Redis may have that bug
+// without being in the table of bugs.
 func mayHaveShardsBug(id oracle.Identity) bool {
 	return !feature.IsBundled(id) && !bugs.Named(bugs.ShardsWithoutShardIDs).FixedIn(id)
 }
 
-// nodesConf returns the reader of a node's nodes.conf, if the case decides when it is saved. Among real nodes, their timers do.
+// nodesConf returns a function that reads a node's nodes.conf, or nil if the file cannot be compared. With several real nodes it cannot, because
+// their timers, and not the case, decide when the file is saved.
 func (s *side) nodesConf(n *node) func() ([]byte, error) {
 	if len(s.order) > 1 || s.server.Lacks.Has(feature.NodesConf) {
 		return nil
@@ -58,13 +60,13 @@ func (s *side) nodesConf(n *node) func() ([]byte, error) {
 	return func() ([]byte, error) { return n.live.ReadFile("nodes.conf") }
 }
 
-// isReal reports whether an id is, or was, that of a real node of the side.
+// isReal reports whether an id belongs, or has belonged, to a real node of the side, as opposed to a puppet.
 func (s *side) isReal(id string) bool {
 	name, _, _ := strings.Cut(strings.TrimPrefix(s.names.Fold(id), "$"), ".")
 	return s.nodes[name] != nil
 }
 
-// pongs reports whether an id is that of a puppet with auto=pong.
+// pongs reports whether an id belongs to a puppet with auto=pong.
 func (s *side) pongs(id string) bool {
 	for _, p := range s.puppets {
 		if p.ID().String() == id && p.Template().AutoPong {

@@ -8,10 +8,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// maxPuppetTime bounds the timestamps that puppets gossip in cases. Nodes pass them on, so they are not checked.
+// maxPuppetTime bounds the timestamps that puppets gossip in cases. Nodes pass such timestamps on, so no timestamp up to this bound is checked.
 const maxPuppetTime = 1_000_000
 
-// checkTimes compares the timestamps of a gossip section with the clock. Masks hide them, so nothing else would catch a wrong unit.
+// checkTimes compares the timestamps of a gossip section with the clock. Masks hide those timestamps, so nothing else would catch a wrong unit.
 func (s *side) checkTimes(ev puppet.Event, now time.Time) error {
 	sender, ping := pingOf(ev)
 	if ping == nil {

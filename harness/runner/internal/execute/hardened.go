@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// inMode returns a node's directives for the driver that starts it. A run or a step may ask for hardened mode. Redis rejects the directive,
-// so a reference gets it only if it is another build of the bundled node.
+// inMode returns a node's directives for the driver that starts it. A run or a step may ask for hardened mode. Redis rejects the directive for that
+// mode, so a reference gets the directive only if the reference is another build of the bundled node.
 func (s *side) inMode(directives [][2]string, d oracle.Driver) [][2]string {
 	rejectsMode := s.role == verdict.Oracle && !feature.IsBundled(d.Identity())
 	if !s.hardened && !rejectsMode {

@@ -23,11 +23,12 @@ type WaitRecord struct {
 	timeouts map[[2]string]int
 	// gaps counts the waits of two builds that have ended with a gap; see [call.noteGap].
 	gaps map[string]int
-	// misses counts how often a build has waited in vain for the whole limit of a step. It is negative once the build has got there.
+	// misses counts, for each step, how often a build has waited in vain for the step's whole limit. A count is negative once the build has got what
+	// the step waits for.
 	misses map[string]int
 }
 
-// enoughTimeouts is how often a wait must time out with the same answer before others are cut short.
+// enoughTimeouts is how often a wait must time out with the same answer before later waits for the same condition are cut short.
 const enoughTimeouts = 3
 
 func condition(st *scenario.Step) string {
@@ -51,8 +52,8 @@ func (w *WaitRecord) note(st *scenario.Step, seen []string, met bool) {
 	}
 }
 
-// hopeless reports whether a wait can end early: the server rejects its query, or has never met its condition and gave this same answer
-// when several other waits timed out. settled says that the answer has been the same for minWait.
+// hopeless reports whether a wait can end early. That is so if the server rejects the wait's query for good. It is also so if the server has never
+// met the condition, and gave this same answer when several earlier waits timed out. settled says that the answer has been the same for minWait.
 func (w *WaitRecord) hopeless(st *scenario.Step, seen []string, settled bool) bool {
 	if w == nil {
 		return false
@@ -82,7 +83,8 @@ func (w *WaitRecord) noteArrival(place string, arrived bool) {
 	}
 }
 
-// alwaysMisses reports whether a build has shown that it never gets there, so that the reruns of a case need not wait as long.
+// alwaysMisses reports whether a build has repeatedly failed to get what the step at a place waits for. The reruns of the case then need not wait as
+// long.
 func (w *WaitRecord) alwaysMisses(place string) bool {
 	if w == nil {
 		return false
@@ -109,7 +111,8 @@ func (c *call) noteSent(op *verb.Send) {
 // aboutClients matches the queries by which a case waits until a command has blocked or subscribed.
 var aboutClients = lazyre.New(`(?i)clients|^(CLIENT|PUBSUB) `)
 
-// unexecuted returns the command that a wait on the target is for, if the target has already answered that it does not have it. n may be nil.
+// unexecuted is for a wait that polls until a client has blocked or subscribed. If the target has already answered that it does not know that
+// client's command, the wait is in vain, and unexecuted returns the command. Otherwise it returns "". n may be nil.
 func (c *call) unexecuted(n *node) string {
 	if n == nil || !c.side.underTest() || !slices.ContainsFunc(c.Step.Input, aboutClients.MatchString) {
 		return ""

@@ -18,7 +18,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// injection is one step "inject" on one side. It uses plain sockets, because a puppet's links read and check packets with the codec.
+// injection is one "inject" step on one side. It uses plain sockets, because a puppet's links would read and check packets with the codec, which is
+// under test.
 type injection struct {
 	*verb.Inject
 	scene  packetmatrix.Scene
@@ -32,9 +33,10 @@ func (c *call) inject(ctx context.Context, op *verb.Inject) (Output, error) {
 		Peer: c.puppet.ID().String(), PeerPort: c.puppet.Addr().Port(), PeerBusPort: c.puppet.BusAddr().Port(),
 		Number: c.node.injections, NoSecret: c.side.dialect != bus.Redis && !c.side.targetOnly,
 	}, c.node, c.puppet}
-	guard.Exercise(op.Frame(in.scene)) // so the case of a fault shows it again
+	guard.Exercise(op.Frame(in.scene)) // so that the case of a codec bug reproduces it
 	before, after, err := in.run(ctx)
-	// In a target-only case the nodes stay, so that the checks at its end see what each packet has left in nodes.conf.
+	// In a target-only case the injected nodes are not forgotten, so that the checks at the end of the case see what each packet has left in
+	// nodes.conf.
 	if err == nil && !c.side.targetOnly {
 		err = in.forget(ctx, after)
 	}
@@ -44,7 +46,7 @@ func (c *call) inject(ctx context.Context, op *verb.Inject) (Output, error) {
 	return Output{Kind: packetmatrix.Verb, Lines: in.scene.Changes(op.Packet, before, after)}, nil
 }
 
-// run sends the packet, and returns the node's state around it.
+// run sends the packet, and returns the node's state before and after the packet.
 func (in injection) run(ctx context.Context) (before, after *packetmatrix.State, err error) {
 	pong, err := in.ping(ctx, in.scene.Introduction())
 	if err != nil {
@@ -69,7 +71,8 @@ func (in injection) run(ctx context.Context) (before, after *packetmatrix.State,
 	return before, after, err
 }
 
-// failed returns the answer of a step that has not got to its end. A late reply would belong to the next step, so the connections close.
+// failed returns the answer of a step that could not be completed. It closes the connections, because a late reply would be taken for a reply in the
+// next step.
 func (in injection) failed(ctx context.Context, err error) (Output, error) {
 	in.puppet.closeHeartbeats()
 	in.node.checker.Close()
@@ -128,8 +131,8 @@ func (a *actor) closeHeartbeats() {
 	clear(a.heartbeats)
 }
 
-// send writes the packet on a new link, and returns when the node has closed that. A node closes a link at the end of its input at the
-// latest, so no step waits for a timeout, not even with an incomplete packet.
+// send writes the packet on a new link, and returns when the node has closed that link. A node closes a link at the latest when it reads the end of
+// the input, so no step waits for a timeout, not even with an incomplete packet.
 func (in injection) send(ctx context.Context) error {
 	link, err := in.dial(ctx)
 	if err != nil {
@@ -215,7 +218,8 @@ func (in injection) messages(ctx context.Context) (all []resp.Value, _ error) {
 	return all, err
 }
 
-// forget removes the nodes of the step. One that stays does no harm, because an answer has only changes.
+// forget makes the node forget the nodes that the step has introduced. A node that stays known does no harm, because a step's answer lists only
+// changes.
 func (in injection) forget(ctx context.Context, after *packetmatrix.State) error {
 	var commands [][]string
 	for _, id := range in.scene.Strangers(after) {

@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
-// checkInvariants checks every running node of the side for what must always be true of a cluster node, whatever the case is about. A
-// violation is a fault of the server.
+// checkInvariants checks every running node of the side for what must always be true of a cluster node, whatever the case is about. A violation is a
+// failure of the server.
 func (s *side) checkInvariants(ctx context.Context, out Output) error {
 	if f := s.crashed(); f != nil {
 		return &faultError{*f}
@@ -72,7 +72,7 @@ func (n *node) broken(format string, args ...any) *faultError {
 	return &faultError{verdict.Fault{Kind: verdict.FaultInvariant, Node: n.name, Detail: fmt.Sprintf(format, args...)}}
 }
 
-// unanswered is the fault of a node that did not answer a check: its crash or hang, or else a broken invariant.
+// unanswered returns the failure of a node that did not answer a check: a crash or a hang if the node has one, and otherwise a broken invariant.
 func (n *node) unanswered(ctx context.Context, what string, err error) error {
 	if fault := n.explain(ctx, nil); fault != nil {
 		return fault
@@ -95,8 +95,8 @@ func (n *node) checkConn(ctx context.Context) (*client.Conn, error) {
 	return c, nil
 }
 
-// checkNode checks a node's invariants and returns its id, or "" if it refuses PING or lacks CLUSTER NODES.
-// A trusted node is only asked for its id, so that both sides make one round trip between steps.
+// checkNode checks a node's invariants and returns its id, or "" if the node refuses PING or lacks CLUSTER NODES. A trusted node is only asked for
+// its id, so that both sides make one round trip between steps.
 func (s *side) checkNode(ctx context.Context, n *node) (id string, err error) {
 	c, err := n.checkConn(ctx)
 	if err != nil {
@@ -182,7 +182,7 @@ func (n *node) checkFresh(ctx context.Context) error {
 	return nil
 }
 
-// save makes a node write its nodes.conf. If the case has restricted the default user, it may refuse, and the file stays as it is.
+// save makes a node write its nodes.conf. If the case has restricted the default user, the node may refuse, and the file stays unchanged.
 func (n *node) save(ctx context.Context, restricted bool) error {
 	c, err := n.checkConn(ctx)
 	if err != nil {
@@ -194,7 +194,7 @@ func (n *node) save(ctx context.Context, restricted bool) error {
 			n.denied = true
 			return nil
 		}
-		// Only a case with "probe: end" may leave a node that begins to load after the last check.
+		// Only in a case with the header "probe: end" may a node have begun to load data since the last check.
 		if n.checksDeferred && strings.HasPrefix(refused.Text, "LOADING ") && isLoading(c) {
 			n.denied = true
 			return nil

@@ -14,7 +14,7 @@ type leak struct {
 	node string
 }
 
-// stop stops a node's server, and returns what a sanitizer build logs meanwhile. It notes the leaks of all the server's processes.
+// stop stops a node's server, and returns what a sanitizer build logs meanwhile. It notes the leaks that any of the server's processes have reported.
 func (s *side) stop(n *node) (farewell string, err error) {
 	if !n.driver.Identity().FindsLeaks {
 		return "", n.live.Stop()
@@ -37,7 +37,8 @@ func (s *side) stop(n *node) (farewell string, err error) {
 // Unchecked returns how many servers of a sanitizer build on the last side were killed, so that nobody looked for their leaks.
 func (l *Lockstep) Unchecked() int { return l.last().unchecked }
 
-// leakFaults returns the fault of each side, which may be nil. Leaks that both have would hide the others, so they count last.
+// leakFaults returns the failure that the leaks of each side make, or nil for a side without one. A leak that both sides have counts only if neither
+// has a leak of its own, which the shared leak would otherwise hide.
 func (l *Lockstep) leakFaults() []*verdict.Fault {
 	faults := make([]*verdict.Fault, len(l.sides))
 	for i, s := range slices.Backward(l.sides) {
@@ -54,7 +55,8 @@ func (l *Lockstep) leakFaults() []*verdict.Fault {
 	return faults
 }
 
-// leakFault is named after the first of some leaks, and has the stacks of all.
+// leakFault returns one failure for some leaks, or nil if there are none. The failure is named after the leak whose key sorts first, and has the
+// stacks of all.
 func leakFault(leaks []leak) *verdict.Fault {
 	if len(leaks) == 0 {
 		return nil

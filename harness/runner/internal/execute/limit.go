@@ -15,24 +15,27 @@ import (
 
 // This file has the rule for how long a step waits; docs/reference/runs.md states it for users.
 
-// minWait is what a server gets for something that Redis does at once. It exceeds the two seconds for which a new Redis master is down.
+// minWait is the time that a server gets for something that Redis does at once. It exceeds the two seconds for which a new Redis master reports the
+// cluster as down.
 const minWait = 3 * time.Second
 
-// peerWait is added in a case with peers. A node pings one of them each second, chosen at random, and the recorded runs may have been lucky.
+// peerWait is added to the time limit in a case with peers. A node pings one randomly chosen peer each second, so the runs from which Redis's times
+// were recorded may have been lucky.
 const peerWait = 5 * time.Second
 
 // followEvery is how often a target that is past its own limit looks whether the reference is still waiting.
 const followEvery = 50 * time.Millisecond
 
-// limit is how long a side waits in the current step. With the zero value, only the step limits that.
+// limit is how long a side waits in the current step. With the zero value, the side waits as long as the step says.
 type limit struct {
-	// slack is what the side gets for something that takes no time. It is zero if the side gets the step's whole limit.
+	// slack is the time that the side gets for something that takes Redis no time. It is zero if the side gets the step's whole limit.
 	slack time.Duration
 	// usual is the time that Redis needs.
 	usual time.Duration
 	// follows is set while the time that a live reference needs may still take the place of usual.
 	follows bool
-	// provesNothing is set if two builds get too little time to show that they never get there.
+	// provesNothing is set if two builds get less than the step's whole limit. A timeout then does not prove that they would never get what the step
+	// waits for.
 	provesNothing bool
 
 	// begun is when the wait began, and whole is when the step's own limit ends.
@@ -72,7 +75,7 @@ func (l *Lockstep) ration(st *verb.Reading, refused bool) (shortened bool) {
 	return known || refused
 }
 
-// leader returns the side that gets a step's whole limit, or nil. That is the live reference, or either of two builds if it runs alone.
+// leader returns the side that gets a step's whole limit, or nil. The leader is the live reference, or one of two builds when that build runs alone.
 func (l *Lockstep) leader() *side {
 	if first := l.sides[0]; first.role == verdict.Oracle || first.referenceKind == refkind.OtherBuild {
 		return first
@@ -80,7 +83,8 @@ func (l *Lockstep) leader() *side {
 	return nil
 }
 
-// placeOf names a step for [WaitRecord]. What it waits for may depend on the steps that the case runs without.
+// placeOf returns the key of a step in a [WaitRecord]. The key includes the steps that are left out, because the outcome of a wait may depend on
+// them.
 func (l *Lockstep) placeOf(st *verb.Reading) string {
 	return fmt.Sprint(l.name, ":", st.Step.Line, l.cfg.LeftOut)
 }
@@ -95,13 +99,15 @@ func (l *Lockstep) noteArrival(st *verb.Reading, step *verdict.Step) {
 	}
 }
 
-// begin starts the wait for something that is due within d, and returns its first end. after turns a duration into a deadline.
+// begin starts the wait for something that is due within d, and returns the wait's first deadline, which overtime may extend. after turns a duration
+// into a deadline.
 func (l *limit) begin(d time.Duration, after func(time.Duration) slowdown.Deadline) slowdown.Deadline {
 	l.begun, l.whole = time.Now(), after(d)
 	return after(l.atMost(d))
 }
 
-// overtime returns how much longer a target waits whose time is up, because the reference is still waiting or has needed longer than Redis.
+// overtime returns how much longer the target may wait after its time is up. It gets more time if the live reference is still waiting too, or has
+// needed longer than Redis did in the recording.
 func (s *side) overtime(ctx context.Context) time.Duration {
 	l := &s.limit
 	if !l.follows {
@@ -123,7 +129,7 @@ func deadline(ctx context.Context, d time.Duration) slowdown.Deadline {
 // expects nothing, d on the nodes' clock is enough, however busy the machine is.
 func (c *call) allow(ctx context.Context, d time.Duration) (end slowdown.Deadline, restore func()) {
 	s := c.side
-	forbidden := !s.adrift || slices.Contains(c.Step.Original(), verb.Nothing) // otherwise only a recording has the silence
+	forbidden := !s.adrift || slices.Contains(c.Step.Original(), verb.Nothing) // otherwise only a recording expects the silence
 	if forbidden && slices.Contains(c.Step.Expect, verb.Nothing) {
 		restore = s.clock.accelerate(0)
 		onNodesClock := func(d time.Duration) slowdown.Deadline {
@@ -131,13 +137,13 @@ func (c *call) allow(ctx context.Context, d time.Duration) (end slowdown.Deadlin
 		}
 		return s.limit.begin(d, onNodesClock), restore
 	}
-	if s.adrift { // if the other side gets it, this one has the rendezvous
+	if s.adrift { // the rendezvous adds time if the other side succeeds
 		d = min(d, minWait)
 	}
 	return s.await(ctx, d), s.clock.accelerate(waitThreshold)
 }
 
-// await starts the wait for something that is due within d on an idle machine, and returns its first end.
+// await starts the wait for something that is due within d on an idle machine, and returns the wait's first deadline, which overtime may extend.
 func (s *side) await(ctx context.Context, d time.Duration) slowdown.Deadline {
 	return s.limit.begin(d, func(d time.Duration) slowdown.Deadline { return deadline(ctx, d) })
 }

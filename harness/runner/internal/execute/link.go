@@ -11,8 +11,8 @@ import (
 // dialAllowance is how long a step waits for a link that a node has yet to open.
 const dialAllowance = 2 * time.Second
 
-// link returns the expanded name of a link of the step's puppet, after waiting for that link. A node dials from its cron, and calls the
-// link connected before the puppet has accepted it, so no reply proves that the puppet has it.
+// link returns the expanded name of a link of the step's puppet, after waiting for that link to exist. A node dials from its cron, and reports the
+// link as connected before the puppet has accepted it. So no reply of the node proves that the puppet has the link.
 func (c *call) link(ctx context.Context, w scenario.Word) (string, error) {
 	name, err := c.expand(w)
 	if err != nil {

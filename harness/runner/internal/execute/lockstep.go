@@ -1,8 +1,8 @@
-// Package execute runs the steps of a case on its sides, in lockstep. It starts and stops their nodes, puppets and relays, folds and masks
-// the answers, and checks the invariants of every node. [Lockstep] is the way in.
+// Package execute runs the steps of a case on its sides, in lockstep. It starts and stops their nodes, puppets and relays, folds and masks the
+// answers, and checks the invariants of every node. [Lockstep] is the way in.
 //
-// It reports what each side answered, and which server failed. Package compare decides what that means, and package build sets a case up
-// in another way than its steps say.
+// The package reports what each side answered, and which server failed. Package compare decides what that means, and package build sets a case up in
+// another way than the case's steps say.
 package execute
 
 import (
@@ -39,7 +39,7 @@ type Config struct {
 	Pace int
 	// Lag delays each side at random by up to this much.
 	Lag time.Duration
-	// Patience is the extra time that a side gets to meet a wait's condition, or to receive anything, once the other side has.
+	// Patience is the extra time that a side gets to meet a wait's condition, or to receive anything, once the other side has succeeded.
 	Patience time.Duration
 	// WholeWaits gives the target a step's whole limit too, however little time Redis needs.
 	WholeWaits bool
@@ -51,7 +51,7 @@ type Config struct {
 	TargetFirst bool
 	// LeftOut are the lines of the steps that the case runs without.
 	LeftOut []int
-	// RetryPing pings a node that hangs once more, to tell a slow machine from a hang.
+	// RetryPing pings a node once more if it seems to hang, to tell a slow machine from a real hang.
 	RetryPing bool
 	// FinalSnapshot is set if a full snapshot may follow the last step.
 	FinalSnapshot bool
@@ -59,15 +59,15 @@ type Config struct {
 	Strict bool
 	// AlwaysBroken are the invariants that are set aside from the first step on; see [Breach].
 	AlwaysBroken []failure.Signature
-	// FirstInvariantOnly ends the checks of a node at the first that fails, even if that is set aside.
+	// FirstInvariantOnly ends the checks of a node at the first check that fails, even if that failure is set aside.
 	FirstInvariantOnly bool
-	// ReferenceBugs detects the cells of a row that no side gets.
+	// ReferenceBugs detects the cells of a row that trigger a known bug of the reference. Those cells are sent to neither side.
 	ReferenceBugs bugs.Detectors
 	// TLS is the transport of the case. It is nil for plain TCP.
 	TLS *transport.TLS
 	// Starts admits the starts of servers. It is shared with other cases, and may be nil.
 	Starts suite.Gate
-	// Proofs is shared with other cases too. If it is nil, this one makes every check.
+	// Proofs caches passed checks, and is shared with other cases. If it is nil, this case makes every check itself.
 	Proofs *Proofs
 }
 
@@ -84,7 +84,7 @@ type SideConfig struct {
 	Hardened bool
 	// Lie is injected into what the nodes send to clients and puppets. It may be nil.
 	Lie *liar.Fault
-	// Server is what the probe found. The zero value has everything.
+	// Server is what the probe found out about the side's server. The zero value stands for a server with every feature.
 	Server feature.Server
 	// Builder is nil if the steps run as written.
 	Builder Builder
@@ -100,7 +100,7 @@ type Remarks struct {
 	Impossible string
 	// LastLogLine is the last line in the log of a server that has refused to start, in this step or before.
 	LastLogLine string
-	// Replaced is set if the answer is the builder's, or that to another command than the step's.
+	// Replaced is set if the answer comes from the builder, or if the server has answered another command than the step's, such as an older form.
 	Replaced bool
 	// Needs is the line of a refused command whose effect the step has waited for, and only briefly. It is zero for any other step.
 	Needs int
@@ -112,7 +112,8 @@ type Lockstep struct {
 	sides    []*side
 	refusals refusals
 	name     string // of the case
-	// redisTimes has how long Redis has needed in the waits of the case, by line, where that is recorded and may shorten them.
+	// redisTimes has how long Redis took in each wait of the case, by line. It has only the recorded waits, and is nil if waits must not be
+	// shortened.
 	redisTimes map[int]time.Duration
 	hasPeers   bool
 }
@@ -131,7 +132,7 @@ func New(c *verb.Case, traits *plan.Traits, cfg Config) *Lockstep {
 
 func (l *Lockstep) last() *side { return l.sides[len(l.sides)-1] }
 
-// isAdrift reports whether one of two builds has not done what the case goes on from.
+// isAdrift reports whether one of two builds has failed to do something that the later steps of the case rely on.
 func (l *Lockstep) isAdrift() bool { return l.sides[0].adrift || l.last().adrift }
 
 // Within starts the time budget for the next part of the case.
@@ -153,7 +154,7 @@ func (l *Lockstep) Denied() (nodes int) {
 	return nodes
 }
 
-// Omit notes that a step is left out, which later ones may need.
+// Omit notes that a step is left out, so that later steps may lack something that they need.
 func (l *Lockstep) Omit() {
 	for _, s := range l.sides {
 		s.departed = true
@@ -172,7 +173,8 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	var before chan struct{}
 	var leaveGate func()
 	patience, needs := l.cfg.Patience, l.refusals.neededBy(st)
-	// A live reference that has got there gives the target more time. One that has executed a refused command does not.
+	// If a wait is shortened, the target gets more time once the live reference has got what the step waits for. That does not apply if the reference
+	// got there by executing a command that the target has refused.
 	shortened := l.ration(st, needs != 0) && (needs == 0 || l.cfg.Reference == refkind.OtherBuild)
 	switch {
 	case l.isAdrift() || shortened && needs != 0:

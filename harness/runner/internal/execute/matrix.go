@@ -22,7 +22,7 @@ const rowKind = "row"
 // fillBatch is how many commands of a fill are sent at once. Their replies fit into any socket buffer.
 const fillBatch = 256
 
-// columns creates the keys of the rows that follow. What a server refuses here shows in those rows.
+// columns creates the keys that the following rows need. If a server refuses a command here, that shows in the answers of those rows.
 func (c *call) columns(ctx context.Context) (Output, error) {
 	c.node.closeColumns()
 	return c.fill(ctx, c.side.sheet.Fill(c.Step.Line))
@@ -48,7 +48,7 @@ func (c *call) row(ctx context.Context) (Output, error) {
 	if c.side.sheet.Columns(c.Step.Line) == nil {
 		return Output{}, errors.New("a row needs a step \"columns\" before it")
 	}
-	c.side.expect = nil // a line of the block is not a line of a reply, so it has no placeholders
+	c.side.expect = nil // a row's expected block has cells, not replies, and so no placeholders
 	cells := c.side.sheet.Cells(c.Step.Line)
 	r := &rowServer{ctx: ctx, side: c.side, node: c.node}
 	answers, err := matrix.Send(r, cells, c.side.referenceBugs)
@@ -79,7 +79,7 @@ func (n *node) closeColumns() {
 	}
 }
 
-// rowServer is a node as [matrix.Server]. Its traffic is not traced: the small case of a cell has that.
+// rowServer adapts a node to [matrix.Server]. Its traffic is not traced. To get a trace of one cell, run the small case that is made for that cell.
 type rowServer struct {
 	ctx  context.Context
 	side *side
@@ -136,7 +136,7 @@ func (r *rowServer) open(cell *matrix.Cell) (*client.Conn, error) {
 	return conn, nil
 }
 
-// A server gets leaveTimeout to notice that a client has left. One that has missed it maxLingering times is not waited for again.
+// A server gets leaveTimeout to notice that a client has left. A server that has missed that limit maxLingering times is not waited for again.
 const (
 	leaveTimeout = 2 * time.Second
 	maxLingering = 3
@@ -194,8 +194,8 @@ func (r *rowServer) read(conn *client.Conn, d time.Duration) (resp.Value, error)
 	return slowdown.Await(r.ctx, slowdown.After(r.ctx, d), client.IsTimeout, conn.ReadContext)
 }
 
-// awaitReady reads the first reply of a bystander, which Redis sends at once. It does not depend on the cell, so the wait shrinks quickly
-// while it stays out, and is whole again once it has come.
+// awaitReady reads the first reply of a bystander, which is the subscriber or the blocked client of a cell. Redis sends that reply at once, whatever
+// the cell is. So the wait shrinks quickly as long as the reply keeps failing to come, and is back to its full length once a reply has come.
 func (r *rowServer) awaitReady(conn *client.Conn, bystander int) (resp.Value, error) {
 	const shrinks, shortest = 4, 5 * time.Millisecond
 	wait := cmp.Or(r.node.unready[bystander], minWait)
@@ -213,13 +213,13 @@ func (r *rowServer) Received() [2]matrix.Received { return r.received }
 // shortestWaitDivisor lets a sheet end in time on a server that serves no bystander in any of its thousand cells.
 const shortestWaitDivisor = 100
 
-// bystanderWait returns how long a bystander waits for its reply, after so many have waited in vain. It shrinks gradually, because a server
-// that loses only a few must not seem to lose others on a busy machine.
+// bystanderWait returns how long a bystander waits for its reply, after unserved earlier bystanders have waited in vain. The wait shrinks only
+// gradually, because a server that fails a few bystanders must not seem to fail others on a busy machine.
 func bystanderWait(timeout time.Duration, unserved int) time.Duration {
 	return timeout / time.Duration(min(1+unserved, shortestWaitDivisor))
 }
 
-// release gives the subscriber and the blocked client of a cell a reason for a reply, and reads their next ones.
+// release sends commands that make the server reply to the subscriber and to the blocked client of a cell, and reads the next reply of each.
 func (r *rowServer) release(cell *matrix.Cell, others [2]*client.Conn) error {
 	conn, err := r.Dial("")
 	if err != nil {
@@ -261,7 +261,7 @@ func (r *rowServer) send(cell *matrix.Cell, commands [][]string, last int) ([]re
 	return cell.Exchange(r, conn, commands, last)
 }
 
-// Text implements [matrix.Server]. Most replies of a sheet are the same few errors.
+// Text implements [matrix.Server]. It caches the text of errors, because most replies of a sheet are the same few errors.
 func (r *rowServer) Text(call []string, reply resp.Value) []string {
 	if reply.Kind == resp.Error && r.side.errorTexts[string(reply.Str)] != nil {
 		return r.side.errorTexts[string(reply.Str)]

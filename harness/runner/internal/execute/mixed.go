@@ -40,7 +40,7 @@ func (s *side) replace(ctx context.Context, n *node) error {
 	return nil
 }
 
-// other returns the driver of the server that a node does not run.
+// other returns the driver of the side's other server: the one that the node is not running now.
 func (s *side) other(n *node) oracle.Driver {
 	if n.driver == s.driver {
 		return s.oracle

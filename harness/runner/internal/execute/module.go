@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// addModule puts slotdiff's module into the directory of a node that loads it. The bundled node has it built in.
+// addModule puts slotdiff's module into the directory of a node that loads it. The bundled node has the module built in.
 func addModule(ctx context.Context, driver oracle.Driver, spec *oracle.NodeSpec) error {
 	if !slices.Contains(spec.Directives, [2]string{"loadmodule", testmodule.Path}) || driver.Identity().How == oracle.Bundled {
 		return nil

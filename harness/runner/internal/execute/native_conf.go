@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// adaptConf gives the nodes.conf among the files of a node the form that its server writes, if the case allows that. Many releases crash
-// sooner or later on a file without shard ids, and Redis 7.0 takes them for a part of the host name.
+// adaptConf converts the nodes.conf among a node's files to the form that the node's server writes itself, if the case allows that. The forms differ
+// in shard ids: many releases crash sooner or later on a file without them, while Redis 7.0 takes a shard id for a part of the host name.
 func (s *side) adaptConf(ctx context.Context, driver oracle.Driver, files map[string][]byte) error {
 	conf := files["nodes.conf"]
 	if !s.traits.NativeConf || conf == nil {
@@ -28,8 +28,8 @@ func (s *side) adaptConf(ctx context.Context, driver oracle.Driver, files map[st
 	return err
 }
 
-// withShardIDs adds a shard id to each node of a nodes.conf, unless the file has one already. The id follows from that of the shard's
-// master, so the files of a case agree.
+// withShardIDs adds a shard id to each node of a nodes.conf, unless the file has shard ids already. A shard id is derived from the node id of the
+// shard's master, so the files of a case agree.
 func withShardIDs(conf string) string {
 	masters := map[string]string{}
 	for _, l := range client.NodeLines(conf) {
@@ -54,7 +54,8 @@ func withShardIDs(conf string) string {
 	return out.String()
 }
 
-// headOfShard follows masters upwards from a node. Of nodes that follow each other in a circle, it returns the lowest id.
+// headOfShard follows the chain of masters from a node, and returns the id at its end. If nodes replicate each other in a circle, it returns the
+// lowest id in the circle.
 func headOfShard(masters map[string]string, id string) string {
 	var path []string
 	for masters[id] != "" {

@@ -58,7 +58,8 @@ type node struct {
 	lingering     int  // how often it kept a connection open that a cell had left
 	unserved      int  // how often the subscriber or the blocked client of a cell got no reply
 	freshCheckDue bool // checkFresh has been deferred
-	// unready is how long the first reply of the subscriber and of the blocked client is awaited. It is zero unless the last one has not come.
+	// unready has the shortened waits for the first reply of a cell's subscriber and of its blocked client. Each is zero unless that reply failed to
+	// come the last time.
 	unready [2]time.Duration
 }
 
@@ -68,7 +69,8 @@ const replyTimeout = 5 * time.Second
 // reachable reports whether the harness can send the node commands of its own.
 func (n *node) reachable() bool { return n.isChecked() && !n.refuses }
 
-// isChecked reports whether the harness checks the node after a step. A node cannot end the checks by refusing one.
+// isChecked reports whether the harness checks the node after a step. Unlike reachable, it stays true after a refusal, so that a node cannot escape
+// later checks by refusing one.
 func (n *node) isChecked() bool { return !n.down && !n.frozen && !n.auth }
 
 // conn returns the named connection, dialing it on first use.
@@ -150,11 +152,11 @@ func (n *node) ping(ctx context.Context) error {
 	return &faultError{hang}
 }
 
-// threadTries is enough connections to meet one of eight threads in 99.9 % of the runs, if each goes to a random one.
+// threadTries is the number of connections that reach a given one of eight threads in 99.9% of the runs, if each connection goes to a random thread.
 const threadTries = 52
 
-// pingEachThread returns a fault if the node answers on only some new connections. A server that spreads its clients over threads does
-// that once a command has hung one. It would otherwise fail at some later step, and at another one in each run.
+// pingEachThread returns a failure if the node answers on only some new connections. That happens to a server that spreads its clients over threads,
+// once a command has hung one thread. Without this check, the case would fail at some later step, and at a different step in each run.
 func (n *node) pingEachThread(ctx context.Context) error {
 	for range threadTries {
 		err := client.Ping(ctx, n.listening().Addr(), slowdown.Limit(ctx, replyTimeout))

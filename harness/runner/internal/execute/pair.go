@@ -14,7 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Between two builds a case is only an input. An expected block says when a wait is over, and a side that leaves it has still answered.
+// Between two builds, a case is only an input. Its expected blocks only say when a wait is over, so an answer that departs from a block is not wrong
+// in itself.
 
 // sightings are the latest answers of the sides in a wait. They are nil unless the sides are two builds.
 type sightings struct {
@@ -22,7 +23,7 @@ type sightings struct {
 	last map[*side][]string
 }
 
-// change notes that the answer of a side is no longer what it was.
+// change notes that a side's answer in a wait has changed. The old answer's gap to the expected block is then known not to be permanent.
 func (v *sightings) change(c *call, from, to []string) {
 	if v == nil {
 		return
@@ -33,9 +34,9 @@ func (v *sightings) change(c *call, from, to []string) {
 	v.last[c.side] = to
 }
 
-// settled reports whether a wait ends without the expected block, at an answer that has been the same for minWait. The other side must show
-// the same. Before the time is over, that holds only for a gap that has never closed, and for the later waits of such a case, which are about
-// a state that it is not in.
+// settled reports whether a wait of two builds ends without reaching the expected block. Both sides must show the same answer, and that answer must
+// have been steady for minWait (isSteady). Usually the wait's time must also be over. The wait ends earlier if the same gap has ended several waits
+// and has never closed, or if the case is already adrift, so that its later waits are about a state that it is not in.
 func (v *sightings) settled(c *call, seen []string, isSteady, over bool) bool {
 	if v == nil {
 		return false
@@ -59,11 +60,11 @@ func (v *sightings) settled(c *call, seen []string, isSteady, over bool) bool {
 	return true
 }
 
-// gapCloses outweighs any number of waits that have ended with a gap.
+// gapCloses is added to the count of a gap that has closed once. It outweighs any number of waits that have ended with that gap.
 const gapCloses = -1 << 20
 
-// noteGap adds to the count of the gap between an answer and the expected block, and returns it. A gap is the words that only one of them
-// has, such as a flag that a build gives every node.
+// noteGap adds n to the count of the gap between an answer and the expected block, and returns the new count. A gap is the words that only one of the
+// two has, such as a flag that a build gives every node.
 func (c *call) noteGap(seen []string, n int) int {
 	w := c.side.waits
 	if w == nil || seen == nil {
@@ -79,8 +80,8 @@ func (c *call) noteGap(seen []string, n int) int {
 	return w.gaps[key]
 }
 
-// allHaveSurplus reports whether a further reply follows that to a command on every side, so that it explains no difference. It may have
-// reached only one of them by the end of the step.
+// allHaveSurplus reports whether every side has sent a surplus reply after its reply to a command. The surplus is then no difference. The sides are
+// checked again here, because only one surplus reply may have arrived by the end of the step.
 func (l *Lockstep) allHaveSurplus(st *verb.Reading) bool {
 	return !slices.ContainsFunc(l.sides, func(s *side) bool {
 		n := s.nodes[st.Actor]
@@ -103,7 +104,7 @@ func (s *side) filtered(st *verb.Reading, out Output) *verdict.Filtered {
 	return &verdict.Filtered{Command: out.Kind, Lines: lines}
 }
 
-// fieldNames lists what a filter could keep of a reply.
+// fieldNames lists the names of the fields in a reply that a step's filter could select.
 func fieldNames(v resp.Value) (names []string) {
 	for line := range strings.Lines(string(v.Str)) {
 		if name, _, ok := strings.Cut(line, ":"); ok {
@@ -130,8 +131,9 @@ func (s *side) noteDeparture(st *verb.Reading, a *verdict.Answer) {
 	s.adrift = s.adrift || s.referenceKind == refkind.OtherBuild && written != nil && (missed || a.NoCommand && !panel.IsError(written))
 }
 
-// answersWith reports whether the error of a step is the side's answer to it. Once the side has left the script, a step may need what
-// is not there. Starting a server needs nothing from earlier steps.
+// answersWith reports whether a step's error counts as the side's answer, instead of as an error of the harness. That happens only between two
+// builds. Once a side has left the script, a step may need something that is not there, such as a link. Starting a server needs nothing from earlier
+// steps.
 func (s *side) answersWith(st *verb.Reading, err error) bool {
 	return s.referenceKind == refkind.OtherBuild && (causedByServer(err) || s.departed && st.Err == nil && !verb.Has[*verb.StartNode](st))
 }

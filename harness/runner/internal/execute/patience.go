@@ -13,8 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 )
 
-// rendezvous lets each side of a step see whether another has got what the step waits for. A side that then times out is either slow or
-// wrong, so it gets more time, once. A nil rendezvous grants none.
+// rendezvous lets each side of a step see whether another side has got what the step waits for. A side that then times out is either slow or wrong,
+// so it gets more time, once. A nil rendezvous grants none.
 type rendezvous struct {
 	patience time.Duration
 	want     []string // the condition of a wait; nil accepts any answer
@@ -78,7 +78,8 @@ func (w *waiter) answer(a *verdict.Answer) {
 	w.note(met)
 }
 
-// other reports whether another side is still within its time. took is zero unless one has got what it waited for.
+// other reports whether another side is still within its time. took is how long a side needed to get what it waited for, and is zero if no side has
+// got it.
 func (w *waiter) other() (waiting bool, took time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

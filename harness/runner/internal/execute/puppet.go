@@ -114,7 +114,7 @@ func (c *call) sendPacket(ctx context.Context, op *verb.SendPacket) (Output, err
 	if err != nil {
 		return Output{}, err
 	}
-	guard.Exercise(frame) // so the case of a fault shows it again
+	guard.Exercise(frame) // so that the case of a codec bug reproduces it
 	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, replyTimeout))
 	defer cancel()
 	p.sent(link, frame, op.Times)

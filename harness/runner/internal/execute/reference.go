@@ -9,10 +9,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// catchUpTime is the extra time that the target gets to reach the last answer of a reference that never gave the recorded one.
+// catchUpTime is the extra time that the target gets to reach the last answer of a reference that never gave the recorded answer.
 const catchUpTime = 2 * time.Second
 
-// referenceAnswer is a foreign reference's answer to one step. It is nil if the case was recorded from the oracle.
+// referenceAnswer is the answer to one step from a foreign reference, that is, a reference that the case was not recorded from. It is nil for any
+// other reference.
 type referenceAnswer struct {
 	done  chan struct{}
 	lines []string // valid once done is closed

@@ -27,10 +27,10 @@ func newRelays(t *trace, over *transport.TLS) *relay.Net {
 	}})
 }
 
-// openRelay puts a relay in front of the bus port of a node that the case cuts or delays, so that every link to it can be controlled, and
-// makes the node announce the relay's port. The address is invalid for any other node.
+// openRelay puts a relay in front of the bus port of a node that the case cuts or delays, so that every link to the node can be controlled, and makes
+// the node announce the relay's port. The address is invalid for any other node.
 //
-// Invariant: the names table has the relay's address as the node's bus address, because all peers, including puppets, connect to it.
+// Invariant: the names table has the relay's address as the node's bus address, because all peers, including puppets, connect to the relay.
 func (s *side) openRelay(spec *oracle.NodeSpec) (front netip.AddrPort, err error) {
 	if !s.traits.Relayed[spec.Name] {
 		return front, nil

@@ -23,7 +23,7 @@ type Proofs struct {
 	proofs sync.Map // state -> *proof
 }
 
-// proof is one such check.
+// proof is one check in [Proofs].
 type proof struct {
 	lock suite.Gate // admits one attempt at a time, and guards good
 	good bool       // an attempt has succeeded
@@ -34,8 +34,8 @@ func stateOf(w verdict.Source, d oracle.Driver, shape string) string {
 	return string(w) + "\n" + d.Identity().String() + "\n" + shape
 }
 
-// prove calls start, unless it has already succeeded for this state. Only one attempt runs at a time. Other callers wait, which is not
-// charged to b, and try themselves if it fails, because only success is cached.
+// prove calls start, unless it has already succeeded for this state. Only one attempt runs at a time. Other callers wait, which is not charged to b,
+// and make their own attempt if the first fails, because only success is cached.
 func (p *Proofs) prove(ctx context.Context, b *budget, state string, start func() error) error {
 	if p == nil {
 		return start()
@@ -168,7 +168,8 @@ var (
 	actorIn = lazyre.New(`\$\w+`)
 )
 
-// confShape returns a nodes.conf without its numbers, and without the names that the case gives its actors. A server that can read one file of a shape can read them all.
+// confShape returns a nodes.conf without its numbers, and without the names that the case gives its actors. A server that can read one file of a
+// shape is assumed to read all files of that shape.
 func (s *side) confShape(conf []byte) string {
 	lines := splitLines(string(conf))
 	for i, l := range lines {
@@ -178,7 +179,8 @@ func (s *side) confShape(conf []byte) string {
 	return shapeOf(lines)
 }
 
-// shapeOf numbers the actors in folded lines, so that it still shows which of them refer to each other.
+// shapeOf returns the shape of a folded nodes.conf: numbers become 0, and the actors' names become marks in order of appearance. The shape so still
+// shows which actors refer to each other.
 func shapeOf(lines []string) string {
 	bare := func(line string) string { return digits.ReplaceAllString(actorIn.ReplaceAllString(line, ""), "0") }
 	slices.SortStableFunc(lines, func(a, b string) int { return strings.Compare(bare(a), bare(b)) })

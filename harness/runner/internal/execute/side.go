@@ -46,7 +46,7 @@ type side struct {
 	builder  Builder
 	waits    *WaitRecord
 
-	// noted is nil until a step "dataset note".
+	// noted is the data that the last step "dataset note" has read, or nil.
 	noted dataset.Data
 
 	// These come from the Config.
@@ -88,16 +88,17 @@ type side struct {
 	retired map[string]string // the logs of servers that were replaced
 	clock   fastClock
 	trace   *trace
-	// leaks are those of the servers that have stopped, and unchecked counts those that could not look for any.
+	// leaks has the leaks that stopped servers have reported. unchecked counts the servers that were killed, and so could not look for leaks.
 	leaks     []leak
 	unchecked int
 	// lastLogLine is the last line in the log of a server that refused to start.
 	lastLogLine string
-	// departed is set once an answer was not that of the case's file, and adrift once one of two builds has not done
-	// what the case goes on from.
+	// departed is set once an answer has differed from the case's file. adrift is set once one of two builds has failed to do something that later
+	// steps rely on.
 	departed, adrift bool
 
-	// broken are the invariants that are set aside, and breaches the checks in which they have been.
+	// broken has the invariants that are known to be broken, and so are set aside. breaches has the failed checks that were set aside for that
+	// reason.
 	broken             []failure.Signature
 	breaches           []Breach
 	firstInvariantOnly bool
@@ -150,12 +151,12 @@ type Output struct {
 	// of is the step that the server has answered. It is nil for an output that a [Builder] has made.
 	of *verb.Reading
 
-	split bool // the nodes that agree polled gave different answers
+	split bool // the nodes that a step "agree" polled gave different answers
 	// replyPending is set when a reply timed out and may still arrive.
 	replyPending bool
 	// unreadable is set when a reply was malformed or too large.
 	unreadable bool
-	// surplus is set when a further reply followed the one to a command.
+	// surplus is set when a further reply followed the reply to a command.
 	surplus bool
 	// unexecuted is [verdict.Answer.Unexecuted].
 	unexecuted string
@@ -180,7 +181,8 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 	s.line, s.expect = st.Step.Line, st.Step.Expect
 	out, err := s.execute(ctx, st)
 	err = s.unlessSetAside(err)
-	// A reply that is too large is an answer of a server under test. From any other it is a fault, because there is nothing to compare with.
+	// From a server under test, a reply that is too large counts as an answer. From the reference it is a failure, because the target then has
+	// nothing to be compared with.
 	if errors.Is(err, client.ErrTooLarge) && s.underTest() {
 		_, limit, _ := strings.Cut(err.Error(), client.ErrTooLarge.Error())
 		out, err = Output{Kind: out.Kind, Lines: []string{client.ErrTooLarge.Error() + limit}, unreadable: true, of: out.of}, nil
@@ -235,7 +237,7 @@ func (e *stepError) Error() string { return fmt.Sprintf("line %d: %v", e.line, e
 
 func (e *stepError) Unwrap() error { return e.err }
 
-// brief returns an error as a line of an answer: folded, and without the place of its step.
+// brief returns an error as a line of an answer: folded, and without the line number of its step.
 func (s *side) brief(err error) string {
 	if inStep, ok := errors.AsType[*stepError](err); ok {
 		err = inStep.err
@@ -287,7 +289,7 @@ func (s *side) canonical(out Output) *verdict.Answer {
 	return &verdict.Answer{Lines: masked, Raw: folded, Masks: used}
 }
 
-// visible quotes a line that a case file cannot hold: one that ends with a blank, contains a control character or is not UTF-8.
+// visible quotes a line that a case file cannot hold: a line that ends with a blank, contains a control character or is not UTF-8.
 func visible(line string) string {
 	control := func(r rune) bool { return unicode.IsControl(r) && r != '\t' }
 	if !strings.HasSuffix(line, " ") && !strings.HasSuffix(line, "\t") && !strings.ContainsFunc(line, control) && utf8.ValidString(line) {

@@ -50,7 +50,7 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 	}
 	spec.Directives = s.inMode(spec.Directives, driver)
 	front, err := s.openRelay(&spec)
-	if err == nil && s.traits.Replaced[spec.Name] { // a port of the driver's would be released with the first server
+	if err == nil && s.traits.Replaced[spec.Name] { // a port that the driver reserves would be released with the first server
 		err = s.reservePorts("node "+spec.Name, func(port *oracle.Port) error {
 			spec.Port = port
 			return nil
@@ -122,7 +122,8 @@ func (s *side) failedStart(ctx context.Context, driver oracle.Driver, name strin
 	return refusal(driver.Identity(), exit.Log), nil
 }
 
-// standalone ends the start of a node without cluster mode. A server that ignores the directive cannot run the case.
+// standalone completes the start of a node that the case runs without cluster mode. A server that ignores the directive, and still has a cluster id,
+// cannot run the case.
 func (s *side) standalone(ctx context.Context, n *node) (Output, error) {
 	c, err := n.checkConn(ctx)
 	if err != nil {
@@ -174,7 +175,7 @@ func (s *side) learnID(ctx context.Context, n *node) error {
 		return fmt.Errorf("node %s: CLUSTER MYID: %w", n.name, err)
 	}
 	if id == "" {
-		id = puppet.ID(s.seed, n.name).String() // a topology hook may give it to the node
+		id = puppet.ID(s.seed, n.name).String() // a topology hook may give the node this id
 	}
 	s.names.Set(n.name, n.identity(id))
 	s.awaitHandshakes(ctx)

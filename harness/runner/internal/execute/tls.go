@@ -30,8 +30,8 @@ func (s *side) awaitHandshakes(ctx context.Context) {
 	}
 }
 
-// lacksTLS returns a reason not to send a command that enables TLS, or "". A Redis that was built without TLS accepts the directives
-// and then follows a null pointer (config.c:applyTlsCfg). It reveals its build only when it starts, so another node is started to ask.
+// lacksTLS returns a reason not to send a command that enables TLS, or "". A Redis that was built without TLS accepts the directives and then follows
+// a null pointer (config.c:applyTlsCfg). Redis reveals whether it has TLS only when it starts, so a second node is started to find out.
 func (n *node) lacksTLS(ctx context.Context, args []string) string {
 	enablesTLS := func(arg string) bool {
 		return slices.Contains([]string{"tls-cluster", "tls-replication", "tls-port"}, strings.ToLower(arg))
@@ -40,9 +40,9 @@ func (n *node) lacksTLS(ctx context.Context, args []string) string {
 		!n.driver.Capabilities().Has(oracle.CapConf|oracle.CapKill) {
 		return ""
 	}
-	probe, err := n.driver.Start(ctx, oracle.NodeSpec{Name: n.name + "-tls", Directives: [][2]string{{"tls-cluster", "yes"}}})
+	second, err := n.driver.Start(ctx, oracle.NodeSpec{Name: n.name + "-tls", Directives: [][2]string{{"tls-cluster", "yes"}}})
 	if err == nil {
-		if err := probe.Stop(); err != nil {
+		if err := second.Stop(); err != nil {
 			n.trace.note("TLS probe: " + err.Error())
 		}
 	}

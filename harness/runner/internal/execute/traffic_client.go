@@ -15,8 +15,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// This file has a cluster client that works in the background while a case changes the cluster. What it sees depends on timing, so it shows no
-// replies. It checks what must hold at every moment, and reports the first thing that does not.
+// This file has a cluster client that works in the background while a case changes the cluster. What the client sees depends on timing, so its
+// replies are not compared. Instead, it checks what must hold at every moment, and reports the first violation.
 
 // TrafficClient increments a counter again and again. It never learns where the key is, so each write asks the same node first.
 type TrafficClient struct {
@@ -29,17 +29,17 @@ type TrafficClient struct {
 	writes int64
 }
 
-// ErrLostWrite ends the error for a write that was acknowledged and is gone.
+// ErrLostWrite is wrapped in the error for a write that was acknowledged and is gone. Its text is the end of that error's message.
 var ErrLostWrite = errors.New("was lost")
 
 const (
 	trafficPause = 2 * time.Millisecond
-	// patience is how long the cluster may put off one write.
+	// trafficPatience is how long the cluster may put off one write, for example with redirects or -TRYAGAIN.
 	trafficPatience = 15 * time.Second
 )
 
-// Start makes the first write, and goes on until stop is called. stop makes the last one, sets the counter back to zero, and returns
-// what went wrong. The key must be zero or missing.
+// Start makes the first write, and keeps writing in the background until stop is called. stop makes a last write, sets the counter back to zero, and
+// returns the first violation, or nil. The key must be zero or missing at the start.
 func (c *TrafficClient) Start(ctx context.Context) (stop func() error) {
 	c.conns = map[netip.AddrPort]*client.Conn{}
 	err := c.round(ctx)
@@ -57,7 +57,7 @@ func (c *TrafficClient) Start(ctx context.Context) (stop func() error) {
 	return func() error {
 		close(stopped)
 		<-done
-		_, unset := c.write(ctx, "SET", c.Key, "0") // even after a failure, so that later steps do not depend on when it came
+		_, unset := c.write(ctx, "SET", c.Key, "0") // even after a failure, so that later steps see the same value
 		for _, conn := range c.conns {
 			conn.Close()
 		}
@@ -110,7 +110,7 @@ func (c *TrafficClient) increment(ctx context.Context) error {
 	return nil
 }
 
-// write returns the reply of the node to which the cluster sends a command.
+// write sends a command to the first node, follows redirects and retries temporary errors, and returns the final reply.
 func (c *TrafficClient) write(ctx context.Context, command ...string) (resp.Value, error) {
 	at, commands := c.First, [][]string{command}
 	for end := time.Now().Add(slowdown.Limit(ctx, trafficPatience)); ; {
@@ -140,7 +140,7 @@ func (c *TrafficClient) write(ctx context.Context, command ...string) (resp.Valu
 	}
 }
 
-// errorCode returns that of an error, or "".
+// errorCode returns the first word of an error reply, such as "MOVED". It returns "" for any other reply.
 func errorCode(v resp.Value) string {
 	if !v.IsError() {
 		return ""
@@ -149,8 +149,8 @@ func errorCode(v resp.Value) string {
 	return first
 }
 
-// ask sends commands to a node. Its errors become the answer of a step, which is compared and may be in a baseline. They therefore leave out
-// the network's own error, which has a random local port, and says "reset" or "EOF" as chance has it.
+// ask sends commands to a node. Its errors become the answer of a step, which is compared and may be in a baseline. They therefore leave out the
+// network's own error, which has a random local port, and says either "reset" or "EOF" at random.
 func (c *TrafficClient) ask(ctx context.Context, at netip.AddrPort, commands ...[]string) (replies []resp.Value, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err

@@ -9,9 +9,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// turn orders the server starts of one step. A side starts its server once the previous side's is up, and shares that side's place in the
-// start gate. A server's timers run from its own start, and on a busy machine a process and a container can take seconds apart to start. If
-// they started together, a timer could expire on one side just as it begins on the other.
+// turn orders the server starts of one step. A side starts its server once the previous side's is up, and shares that side's place in the start gate.
+// A server's timers run from its own start, and on a busy machine a process and a container can take seconds apart to start. If the two servers
+// started together, a timer could expire on one side just as it begins on the other.
 type turn struct {
 	before <-chan struct{} // closed when the previous side's turn ends; nil for the first side
 	end    func()          // lets the next side start; it is idempotent

@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 )
 
-// memberView is the part of CLUSTER NODES on which all nodes must converge: it has no times, link states, open slots or "myself". Config
-// epochs are shown by rank, because a repeated election uses two. The epochs themselves and the current epoch go into Output.exact.
+// memberView is the part of CLUSTER NODES on which all nodes must converge: the view has no times, link states, open slots or "myself". Config epochs
+// are shown by rank, because a repeated election uses up an extra epoch. The epochs themselves and the current epoch go into Output.exact.
 func memberView(ctx context.Context, n *node) (Output, error) {
 	text, err := n.ask(ctx, "CLUSTER", "NODES")
 	if err != nil {
@@ -62,7 +62,8 @@ func memberRows(text string) (rows [][]string, rank map[string]int) {
 	return rows, rank
 }
 
-// ownersView sums up the three slot maps, which may be too long for a case.
+// ownersView summarizes the slot maps of CLUSTER NODES, SLOTS and SHARDS as a count and a checksum for each owner, because the full maps may be too
+// long for a case.
 func ownersView(ctx context.Context, n *node) (Output, error) {
 	c, err := n.conn(ctx, "")
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 // maxScanPages ends a scan whose cursor never returns to 0. A server may visit each slot in a page of its own.
 const maxScanPages = 50_000
 
-// scanView walks the keys as clients do. Cursors, the order of the keys and repeats are each server's own, so it shows only the set.
+// scanView walks the keys as clients do. Cursors, the order of the keys and repeats differ from server to server, so the view shows only the set of
+// keys.
 func scanView(ctx context.Context, n *node, options ...string) (Output, error) {
 	c, err := n.conn(ctx, "")
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// The interval between polls starts at pollMin and doubles, up to waitMax for wait and holdMax for hold. It affects how late a wait sees
-// its condition, never whether it does. Many cases wait at once, so polling every few milliseconds would dominate their CPU time. A node
+// The interval between polls starts at pollMin and doubles, up to waitMax for wait and holdMax for hold. The interval affects how late a wait sees
+// its condition, never whether the wait sees it. Many cases wait at once, so polling every few milliseconds would dominate their CPU time. A node
 // logs most of the events that are waited for, and a new log line triggers a poll at once.
 const (
 	pollMin   = 2 * time.Millisecond

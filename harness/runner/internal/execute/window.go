@@ -19,8 +19,8 @@ func (c *call) window(ctx context.Context, op *verb.Window) (Output, error) {
 	return out, err
 }
 
-// inWindow reports whether replies of the step's window are still to be read. The node is then ahead of the step: what an invariant
-// found, or a crash, could be due to a later command.
+// inWindow reports whether replies of the step's window are still to be read. The node is then ahead of the step: a broken invariant or a crash could
+// be due to a later command of the window.
 func (s *side) inWindow(st *verb.Reading) bool {
 	n := s.nodes[st.Actor]
 	if n == nil {

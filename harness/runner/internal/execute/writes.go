@@ -9,15 +9,16 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
-// A server that never releases a lock may still answer PING, while every write waits for its time limit. This file names that as one hang.
+// A server that never releases a lock may still answer PING, while every write times out. This file detects that state, and reports it as one hang.
 
-// mustServeWrites reports whether the case has a reply to the command, and nothing that lets a healthy node delay writes.
+// mustServeWrites reports whether the node must be able to serve writes now: the case expects a reply to the command, and has no step, such as CLIENT
+// PAUSE, that lets a healthy node delay writes.
 func (c *call) mustServeWrites() bool {
 	return c.side.underTest() && c.Step.Original() != nil && c.awaitsReply() && c.mustAnswer() && !c.side.traits.PausesWrites()
 }
 
-// checkWrites returns a hang if a new connection gets no reply to a write that changes nothing. It tries the slots of some keys too, in
-// case the node redirects its own.
+// checkWrites returns a hang if a new connection gets no reply to a write that changes nothing. It also tries a key that begins with each of keys,
+// because the node may redirect the write to the harness's own key.
 func (n *node) checkWrites(ctx context.Context, keys ...string) error {
 	conn, err := n.dialUntraced(ctx)
 	if err != nil {

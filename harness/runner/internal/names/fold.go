@@ -25,8 +25,8 @@ const RecordedHost = "127.0.0.1"
 // Fold replaces every id, address and port of the side's actors by its name, in one line.
 func (n *Table) Fold(line string) string { return n.FoldLines([]string{line})[0] }
 
-// FoldLines folds the lines of one answer. A port is distinguished from a slot, an epoch or another number by its context: it follows a
-// host or the word "port", or is next to the host or node id of its entry in a reply.
+// FoldLines folds the lines of one answer. Context distinguishes a port from a slot, an epoch or another number: a port follows a host or the word
+// "port", or is next to the host or node id of its entry in a reply.
 func (n *Table) FoldLines(lines []string) []string {
 	f := n.compiled()
 	out := make([]string, len(lines))
@@ -80,11 +80,11 @@ func above16383(port string) bool {
 	return err == nil && n >= slot.Count
 }
 
-// mostPortLike is how many numbers of a case the actors avoid as ports. More would exhaust the ports.
+// mostPortLike limits how many of the numbers in a case the actors avoid as their ports. Avoiding more would exhaust the ports.
 const mostPortLike = 256
 
-// fullOfNumbers reports whether an answer has so many numbers that one of them may equal a port by chance. The sides have different ports,
-// so folding it would make equal answers differ.
+// fullOfNumbers reports whether an answer has so many numbers that one of them may equal a port by chance. The sides have different ports, so folding
+// such a number would make equal answers differ.
 func fullOfNumbers(lines []string) bool {
 	n := 0
 	for _, l := range lines {
@@ -144,7 +144,8 @@ func (f *folds) foldIDs(s string) string {
 	return b.String() + s[last:]
 }
 
-// hasPort reports whether a number in a text equals a port. Few lines have one, and this is much quicker than a look at the context.
+// hasPort reports whether a number in a text equals a port. Few lines have such a number, and this test is much quicker than examining each number's
+// context.
 func (f *folds) hasPort(s string) bool {
 	for start, end := range runs(s, isDigit) {
 		if _, ok := f.ports[s[start:end]]; ok {

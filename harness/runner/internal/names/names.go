@@ -1,7 +1,7 @@
-// Package names translates between the references of a case, such as $a.id, and the ids, addresses and ports that its actors have on one
-// side. Folding is the inverse of expanding, so both sides print the same text although all their addresses and ids differ.
+// Package names translates between the references of a case, such as $a.id, and the ids, addresses and ports that its actors have on one side.
+// Folding is the inverse of expanding, so both sides print the same text although all their addresses and ids differ.
 //
-// It does not find out these values; package execute does.
+// The package does not find out these values; package execute does.
 package names
 
 import (
@@ -126,14 +126,14 @@ var freePortField = lazyre.New(`^freeport[2-9]?$`)
 // IsFreePort reports whether a reference stands for an unused port.
 func IsFreePort(ref scenario.Ref) bool { return freePortField.MatchString(ref.Field) }
 
-// ReleasePorts releases the ports that such references have reserved.
+// ReleasePorts releases the ports that references such as $a.freeport have reserved.
 func (n *Table) ReleasePorts() {
 	for _, port := range n.free {
 		port.Release()
 	}
 }
 
-// freePort returns the value of such a reference. A side reserves the port on first use; a dry run returns a placeholder.
+// freePort returns the value of a reference such as $a.freeport. A side reserves the port on first use; a dry run returns a placeholder.
 func (n *Table) freePort(ref scenario.Ref) (string, error) {
 	if n.free == nil {
 		return strconv.Itoa(oracle.PortMax), nil
@@ -170,7 +170,7 @@ func Expand(words []scenario.Word, lookup func(scenario.Ref) (string, error)) ([
 // TaskIDLen is the length of the id of a slot migration.
 const TaskIDLen = len(noTask)
 
-// noTask is the id of a task that was never started, so that a case can ask about one.
+// noTask is the id of a task that was never started, so that a case can ask about an unknown task.
 const noTask = "0000000000000000000000000000000000000000"
 
 // AddTask records a slot migration that an actor started. $a.task is the first that node a started, and $a.task2 the second.

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// command applies a command that a node has answered with +OK. Its role is RoleNone unless the model can follow it.
+// command applies to the model a command that a node has answered with +OK. The returned role is RoleNone unless the model can follow the command.
 func (m *model) command(node string, words []scenario.Word) (role Role, meets string) {
 	if len(words) < 2 || !strings.EqualFold(words[0].String(), "CLUSTER") || m.current.Node(node) == nil {
 		return RoleNone, ""
@@ -55,7 +55,7 @@ func (m *model) command(node string, words []scenario.Word) (role Role, meets st
 	return RoleAdmin, meets
 }
 
-// SlotArguments reads slots, or pairs of a first and a last one.
+// SlotArguments parses arguments that are slots or, if ranges is set, pairs of a first and a last slot.
 func SlotArguments(args []string, ranges bool) (slots slot.Set, ok bool) {
 	for len(args) > 0 {
 		text, rest := args[0], args[1:]
@@ -116,7 +116,8 @@ func (m *model) setSlot(self *topology.Node, args []string) (followed bool) {
 	return true
 }
 
-// announces reports whether a member is a puppet that claims a slot, and was not only assigned it by a command. n may be nil.
+// announces reports whether a member is a puppet that claims a slot, as opposed to a member to which a command has merely assigned the slot. n may be
+// nil.
 func (m *model) announces(n *topology.Node, s uint16) bool {
 	return n != nil && m.peers[n.Name] != nil && m.peers[n.Name].slots.Has(s)
 }
