@@ -16,8 +16,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// This file decides which packets of the matrix go to which side. The recording says which are unsafe, never the model. Fuzz garbage
-// sends none, because the matrix needs a handshake and CLUSTER NODES.
+// This file decides which packets of the packet matrix go to which side. Which packets are unsafe is taken from the recording of Redis, never from
+// the model. Fuzz garbage sends none of them, because the matrix needs a handshake and CLUSTER NODES.
 
 // sendSafeMatrix compares the packets that Redis survives.
 func (e *Engine) sendSafeMatrix(ctx context.Context, b *batch) []result {
@@ -51,12 +51,12 @@ func (e *Engine) cannotCompareMatrix() outcomes.Outcome {
 	return ""
 }
 
-// holdModelToRecording runs sheets on the model. Package twin makes a finding of each packet that the model judges otherwise than the recording.
-// It comes after the servers, because a node with that fault shows it more plainly.
+// holdModelToRecording runs sheets on the model. Package twin makes a finding of each packet that the model judges otherwise than the recording. The
+// model runs after the servers, because a real node with the same bug shows that bug more plainly.
 func holdModelToRecording(ctx context.Context, sheets []*scenario.Case) {
 	triage.AwaitVerdicts(ctx)
 	for _, sheet := range sheets {
-		for range twin.Frames(sheet) { // only the faults matter
+		for range twin.Frames(sheet) { // only the findings that twin records matter
 			if ctx.Err() != nil {
 				return
 			}
@@ -64,8 +64,8 @@ func holdModelToRecording(ctx context.Context, sheets []*scenario.Case) {
 	}
 }
 
-// sendUnsafeMatrix sends the packets that are unsafe for Redis. The target must survive them, and of two builds it must answer as the other
-// does. failed names the known bugs that the target has shown already.
+// sendUnsafeMatrix sends the packets that are unsafe for Redis. The target must survive them, and between two builds it must also answer as the
+// reference does. failed names the known bugs that the target has shown already.
 func (e *Engine) sendUnsafeMatrix(ctx context.Context, b *batch, failed []string) []result {
 	if e.garbage {
 		return nil
@@ -91,7 +91,8 @@ func (e *Engine) sendUnsafeMatrix(ctx context.Context, b *batch, failed []string
 	return append(e.runSheets(ctx, b, withCheck(defined, sameAnswers)), e.compareUndefined(ctx, b, undefined)...)
 }
 
-// compareUndefined sends two builds the packets beyond which Redis reads, and demands as much as the reference allows.
+// compareUndefined sends two builds the packets that make Redis read beyond their end. It demands of the target only as much as the reference itself
+// delivers; see [Engine.checkForUndefined].
 func (e *Engine) compareUndefined(ctx context.Context, b *batch, jobs []sheetJob) []result {
 	check, survives := e.checkForUndefined(ctx, jobs)
 	if !survives {
@@ -100,15 +101,16 @@ func (e *Engine) compareUndefined(ctx context.Context, b *batch, jobs []sheetJob
 	return e.runSheets(ctx, b, withCheck(jobs, check))
 }
 
-// isDefined reports whether the bytes of an unsafe packet decide what Redis does with it. For the others, it reads memory beyond them.
+// isDefined reports whether the bytes of an unsafe packet decide what Redis does with it. For the other unsafe packets, Redis crashes, hangs or reads
+// memory beyond the packet.
 func isDefined(packet *scenario.Step) bool {
 	return slices.Contains(packet.Expect, packetmatrix.Corrupts)
 }
 
 func isUndefined(packet *scenario.Step) bool { return !isDefined(packet) }
 
-// checkForUndefined tries the reference against itself on the packets beyond which Redis reads. If it does that too, its answers depend on
-// stale memory, and may be equal by chance. So one difference keeps all these answers from being compared.
+// checkForUndefined runs the reference against itself on the packets that make Redis read beyond their end. If the reference reads beyond them too,
+// its answers depend on stale memory, and may be equal only by chance. So a single difference keeps all these answers from being compared.
 func (e *Engine) checkForUndefined(ctx context.Context, jobs []sheetJob) (check sheetCheck, survives bool) {
 	cfg := e.sheetConfig(nil, bothSurvive)
 	cfg.Target = cfg.Oracle

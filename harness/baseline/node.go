@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// This file has the lists that accept the bundled node's deliberate differences. They apply whatever --baseline says.
+// This file has the lists that accept the bundled node's deliberate differences. The lists apply regardless of --baseline.
 
 // bundledProduct repeats bundled.Product, because the fuzzers use this package and must not link a driver.
 const bundledProduct = "slotnode"
@@ -31,7 +31,8 @@ func lacksOfNode() (*known.Differences, error) {
 	return list, nil
 }
 
-// differencesOfNode returns the list that the table of bugs declares, without the bugs that the reference is known not to have.
+// differencesOfNode returns the list of differences that the table of bugs declares for the bundled node, where the node does not copy a bug of
+// Redis. It leaves out the bugs that the reference is known not to have.
 func differencesOfNode(reference oracle.Identity) *known.Differences {
 	list := &known.Differences{File: bugs.File}
 	if reference.Product == bundledProduct {
@@ -67,8 +68,8 @@ func entriesOf(bug *bugs.Bug) (text []byte) {
 	return text
 }
 
-// StaleOfNode describes the stale entries in the lists for the bundled node. The lists are about the recorded release, so a run against any
-// other reference, which may have the same fixes as the node, shows none.
+// StaleOfNode describes the stale entries in the lists for the bundled node. The lists are about the recorded release. Any other reference may have
+// the same fixes as the node, so a run against such a reference shows no stale entries.
 func (b *Baseline) StaleOfNode(fullRun bool) []string {
 	if b.referenceKind == refkind.OtherBuild || b.reference.Product != "" && !b.reference.SameRelease(oracle.RecordedRelease()) {
 		return nil

@@ -28,11 +28,13 @@ type CaseEntry struct {
 	Bug *bugpage.Page `json:"bug,omitempty"`
 	// Outcomes counts what became of each step, of the final state and of its facts. A stored summary may lack it.
 	Outcomes outcome.Counts `json:"outcomes,omitzero"`
-	// Ruling is the outcome by which the case is inherited or fixed, if it is. Under --new its verdict is then known.
+	// Ruling is the outcome by which the case counts as inherited or fixed, and is empty for any other case. Under --new, such a case has the verdict
+	// known.
 	Ruling outcome.Outcome `json:"ruling,omitempty"`
-	// ReferenceFailures has the lines at which the reference has crashed, hung or broken an invariant in any run. Zero is the end.
+	// ReferenceFailures has the lines at which the reference has crashed, hung or broken an invariant in any run. Line zero stands for the checks
+	// after the last step.
 	ReferenceFailures []int `json:"reference_failures,omitempty"`
-	// Private has those of further failures that may have shipped, such as one of the target that was not confirmed.
+	// Private has the lines of further failures that may be in a released build, such as a failure of the target that was not confirmed.
 	Private []int `json:"private_failures,omitempty"`
 	// NotRun marks a skip caused by the target: it lacks a feature that the case needs, or the set-up failed. FailsAsNotRun is set if
 	// no baseline accepts that.
@@ -67,7 +69,7 @@ type CaseEntry struct {
 	Grids []verdict.Grid `json:"grids,omitempty"`
 	// Answers is what the case adds to the compatibility table.
 	Answers outcome.Answers `json:"answers,omitempty"`
-	// LastLine is that of the last step that was compared. A stored summary may lack it.
+	// LastLine is the line of the last step that was compared. A stored summary may lack it.
 	LastLine int `json:"last_line,omitempty"`
 }
 
@@ -84,15 +86,16 @@ type Difference struct {
 	// Bug is the known bug of a real server that the target has here, or has fixed, and Remark says which of the two.
 	Bug    string `json:"bug,omitempty"`
 	Remark string `json:"remark,omitempty"`
-	// Known is set if it is accepted or excused, and New if that is by an update. Varies is set only then.
+	// Known is set if the difference is accepted or excused. New is set if an update of the baseline has just accepted it. Varies is set only
+	// together with New.
 	Known  bool `json:"known,omitempty"`
 	New    bool `json:"new,omitempty"`
 	Varies bool `json:"varies,omitempty"`
-	// A stored summary may lack the rest.
+	// A stored summary may lack the remaining fields.
 
-	// Intended is set if it is accepted, and that is not still to be reviewed.
+	// Intended is set if the difference is accepted, and its entry is not still waiting for review.
 	Intended bool `json:"intended,omitempty"`
-	// Reordered is set if only an order differs that the command does not promise.
+	// Reordered is set if the answers differ only in an order that the command does not promise.
 	Reordered bool `json:"reordered,omitempty"`
 	// Ruling is set for a crash, a hang or a broken invariant that two builds have shown to be inherited or fixed.
 	Ruling  outcome.Outcome `json:"ruling,omitempty"`
@@ -104,11 +107,11 @@ type Difference struct {
 	Got     string          `json:"got,omitempty"`
 	// Data is [verdict.Cause].Data.
 	Data string `json:"data,omitempty"`
-	// EffectOf is the cause from which a counter follows.
+	// EffectOf is set for a difference in a counter that is the effect of another difference. It names that other cause.
 	EffectOf string `json:"effect_of,omitempty"`
 	// Added has the kind and the names of what the target has gained, if the builds differ in nothing else here.
 	Added string `json:"added,omitempty"`
-	// Rates says how often each of two builds has shown it, if this case has confirmed it.
+	// Rates says how often each of two builds has shown the difference, if the reruns of this case have confirmed it.
 	Rates string `json:"rates,omitempty"`
 	// Cell is zero unless the step is a row of a matrix.
 	Cell verdict.Cell `json:"cell,omitzero"`
@@ -168,8 +171,8 @@ type AnswerEntry struct {
 	AnsweredLater bool `json:"answered_later,omitempty"`
 }
 
-// Sides returns the expected and actual texts that decide the step, with their names. If the oracle disagrees with its recording, they are
-// the recording and the oracle. Otherwise they are the oracle, or the recording if there is none, and the target.
+// Sides returns the expected and actual texts that decide the step, with their names. If the oracle disagrees with its recording, the texts are the
+// recording's and the oracle's. Otherwise they come from the oracle, or the recording if there is none, and the target.
 func (s *StepEntry) Sides() (wantName, gotName string, want, got []string) {
 	if s.Oracle == nil && s.Target != nil {
 		return "recorded", "target", s.Want, s.Target.text()

@@ -13,7 +13,8 @@ func (s *Summary) hasResult(name string) bool {
 	return slices.ContainsFunc(s.Cases, func(c CaseEntry) bool { return c.Case == name })
 }
 
-// publicOpen returns only the names of the cases that --rest-of must repeat. More could reveal a crash that has shipped.
+// publicOpen returns the open entries for a public summary. They have only the names of the cases that --rest-of must repeat, because more could
+// reveal a crash of a released build.
 func (s *Summary) publicOpen(private map[string]bool) (open []register.Entry) {
 	for _, e := range s.Open {
 		if name := (register.Entry{Input: e.Input}); s.hasResult(e.Input) && !private[e.Input] && !slices.Contains(open, name) {
@@ -30,7 +31,7 @@ func (sh *shard) stillOpen(newer []*shard) []register.Entry {
 			return sh.isContinuedBy(newer)
 		}
 		return slices.ContainsFunc(newer, func(o *shard) bool {
-			// An input without a result is a probe, which every run repeats, or it was cut off, and is left as a case or an episode.
+			// An input without a result is either a probe, which every run repeats, or it was cut off, and then remains open as a case or an episode.
 			return o.hasResult(e.Input) || !sh.hasResult(e.Input) && o.Shard == sh.Shard
 		})
 	})

@@ -12,10 +12,10 @@ import (
 type extension struct {
 	name    string
 	number  bus.ExtType
-	dialect bus.Dialect // the first one that has it
+	dialect bus.Dialect // the first dialect that has the extension
 }
 
-// extensions has Redis's extensions and then Valkey's own, each by number. It leaves out the forgotten node, which is not about the sender.
+// extensions has Redis's extensions and then Valkey's own, each by number. It leaves out the extension FORGOTTEN_NODE, which is not about the sender.
 var extensions = func() (all []extension) {
 	for t := range bus.ExtType(bus.ExtCount) {
 		if t != bus.ExtForgotten {

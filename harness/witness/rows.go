@@ -7,11 +7,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
-// This file keeps the rows that a server has added to a sheet of the matrix from its own tables. No case has their calls, so the set stores them.
+// This file keeps the rows that a server has added to a sheet of the matrix from its own tables. No case file has the calls of those rows, so the set
+// of recorded answers stores them.
 
-// addedRow is such a row with the server's answer.
+// addedRow is a row that a server has added to a sheet from its own tables, with the server's answer.
 type addedRow struct {
-	// name and input are those of its step.
+	// name and input are the row's name and the input lines of its step.
 	name          string
 	input, answer []string
 }
@@ -54,7 +55,7 @@ func (e *entry) withRows(c *scenario.Case) *scenario.Case {
 	return c
 }
 
-// ownSteps counts the steps that a case has in its file. The added ones follow them.
+// ownSteps counts the steps that a case has in its file. The added steps come after those.
 func ownSteps(c *scenario.Case) int {
 	return len(slices.DeleteFunc(slices.Clone(c.StepList()), func(st *scenario.Step) bool { return st.Added }))
 }

@@ -2,15 +2,15 @@ package cluster
 
 import "github.com/slotdiff/slotdiff/wire/bus"
 
-// This file mends what Redis gets wrong for good when nodes move. The core first does as Redis does, so that the two cannot be told apart
-// until a node has really moved.
+// This file repairs what Redis gets permanently wrong when nodes move to other addresses. The core first does as Redis does, so that the two cannot
+// be told apart until a node has really moved.
 
-// borrowed is a config epoch that a node has got from the packet of another. Redis reads the epoch before it notices the wrong id, and never
-// takes it back.
+// borrowed is a config epoch that a node has been given from the packet of another node, which answered at the first node's address. Redis reads the
+// epoch before it notices the wrong id, and never takes the epoch back.
 type borrowed struct {
-	// epoch is zero if there is none. own is the node's epoch before it.
+	// epoch is the borrowed epoch, or zero if there is none. own is the epoch that the node had before.
 	epoch, own uint64
-	// ip and cport are the address at which the other has answered.
+	// ip and cport are the address at which the other node has answered.
 	ip    string
 	cport int
 }
@@ -34,13 +34,14 @@ func (n *Node) readdressed(p *peer) {
 	n.setFlags(p, 0, bus.FlagNoAddr)
 }
 
-// needsAddress reports whether gossip may give a node another address. Redis waits until the node fails, which one without an address never does.
+// needsAddress reports whether gossip may give a node another address. Redis waits until the node fails, but a node without an address never fails.
 func (n *Node) needsAddress(p *peer) bool {
 	isLost := p.flags.Any(bus.FlagNoAddr) && n.now-max(p.dataReceived, p.created) > n.set.NodeTimeout
 	return isLost || p.flags.Any(flagsFailing)
 }
 
-// catchUpWith is called when a node has answered. If that is the master, at an address from gossip, Redis goes on dialing the old one.
+// catchUpWith is called when a node has answered. If that node is this node's master, and gossip has given it a new address, replication must dial
+// the new address. Redis goes on dialing the old one.
 func (n *Node) catchUpWith(p *peer) {
 	if n.masterHasMoved && n.follows && n.myself.master == p {
 		n.follow(p)

@@ -6,7 +6,7 @@ package bus
 // Type is the message type in a packet's header.
 type Type uint16
 
-// The message types of Redis 8.6. Any other value is of no known type.
+// The message types of Redis 8.6. Any other value is an unknown type.
 const (
 	TypePing         Type = 0
 	TypePong         Type = 1
@@ -62,7 +62,7 @@ var redisExtTable = [ExtCount]extRow{
 	ExtSecret:    {"secret", formID},
 }
 
-// The extensions that Valkey adds. They say what clients are to see of the sender.
+// The extensions that Valkey adds. They tell how the sender wants to be shown to clients.
 const (
 	ExtClientIPv4    ExtType = 4 // NUL-terminated text; the same number as Redis's [ExtSecret]
 	ExtClientIPv6    ExtType = 5 // NUL-terminated text

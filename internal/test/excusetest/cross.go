@@ -14,15 +14,15 @@ import (
 
 // This file runs the cells of the table.
 
-// Result is what became of one run. Report is shown if that is not what the table says.
+// Result is what became of one run. Report is shown if the result is not what the table says.
 type Result struct {
 	outcome.Counts
 	ExitCode int
 	Report   string
 }
 
-// Cross runs every cell of an engine's rows, with each of the row's kinds of reference. A row must have a scene and a scene a row.
-// Unless a row is idle, one of its runs must count its excuse. Every outcome of a run that passes must have a row for that engine and
+// Cross runs every cell of an engine's rows, with each of the row's kinds of reference. Every row must have a scene in scenes, and every scene must
+// have a row. Unless a row is idle, one of its runs must count its excuse. Every outcome of a run that passes must have a row for that engine and
 // kind of reference, so a mechanism that reuses the outcome of another engine needs a row of its own.
 func Cross[Scene any](t *testing.T, engine Engine, scenes map[string]Scene, run func(*testing.T, Scene, refkind.Kind, Fault) Result) {
 	t.Helper()
@@ -83,7 +83,8 @@ func (row Row) check(t *testing.T, kind refkind.Kind, run func(*testing.T, Fault
 	}
 }
 
-// planted returns the faults with which the scene runs. A row without cells takes those of the first row of its scene that has some.
+// planted returns the faults with which the scene runs. A row marked "never" has no cells, and takes the faults of the first row of its scene that
+// has cells.
 func (row Row) planted() []Fault {
 	if row.Never {
 		rows := Rows()

@@ -1,8 +1,9 @@
 // Package excusetest crosses every kind of fault with every outcome that lets a run pass. excuses.txt says which cells must fail, and the manual's
-// list of what slotdiff misses is generated from the others.
+// list of what slotdiff misses is generated from the other cells.
 //
-// It leaves the planting to one TestExcuses for each engine: this package's for cases, fuzz/swarm/internal/engine's for the swarm, those of
-// fuzz/cluster and fuzz/commands for these fuzzers, fuzz/bus's for all that needs a real bus link, and cmd/slotdiff's for a sample on real Redis.
+// Injecting the faults is left to one TestExcuses for each engine. That test is in this package for cases, in fuzz/swarm/internal/engine for the
+// swarm, in fuzz/cluster and fuzz/commands for those fuzzers, in fuzz/bus for all that needs a real bus link, and in cmd/slotdiff for a sample on
+// real Redis.
 package excusetest
 
 import (
@@ -88,7 +89,7 @@ type Row struct {
 	References []refkind.Kind
 	// Passes has the cells that are planted, and whether their runs exit with 0. The zero Fault is the run without a fault.
 	Passes map[Fault]bool
-	// Idle is set if the excuse comes close, but need not apply in any run.
+	// Idle is set if the scene comes close to the excuse, but no run has to end with that excuse.
 	Idle bool
 	// Never is set if the excuse does not apply with these kinds of reference. Passes is then empty.
 	Never bool

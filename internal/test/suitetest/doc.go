@@ -1,3 +1,3 @@
-// Package suitetest has the tests of harness/suite that run cases through the runner. Beside that package's own tests, they would make go test
-// compile the runner a second time.
+// Package suitetest has the tests of harness/suite that run cases through the runner. If they were in that package, they would make go test compile
+// the runner a second time.
 package suitetest

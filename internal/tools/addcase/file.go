@@ -49,7 +49,8 @@ func create(file string) error {
 	return os.WriteFile(file, fmt.Appendf(nil, skeleton, known.LatestFormat), 0o644)
 }
 
-// readNew reads a case, and checks that it has what a new case of the suite needs. That takes no server, so it comes before the steps.
+// readNew reads a case, and checks that it has what a new case of the suite needs. The check needs no server, so it comes before the steps that run
+// the case.
 func readNew(file string) (*scenario.Case, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -21,7 +21,7 @@ type step struct {
 	remedy string
 	// unless is the need that exempts a case from the step, or empty.
 	unless string
-	// mayNotRun is set for a slotdiff run that may leave the case out, although its exit code is then 1.
+	// mayNotRun is set for a slotdiff run in which the case may be skipped. The step then passes, although the run's exit code is 1.
 	mayNotRun bool
 }
 

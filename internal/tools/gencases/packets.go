@@ -50,7 +50,7 @@ const (
 )
 
 var (
-	// senders has the word for a sender that the node knows, which is none, and for a stranger.
+	// senders has the word that selects each kind of sender: no word for a sender that the node knows, and fromStranger for a stranger.
 	senders = []string{"", fromStranger}
 	// gossipTypes are the types that have gossip and extensions.
 	gossipTypes = packetmatrix.Types[:3]
@@ -100,7 +100,7 @@ func frames(add addPacket) {
 			if sig == "" || n == 8 || n == headerLen {
 				add("PING", sig, word("totlen", n), "truncate=8")
 			}
-			if sig == "" && n != 8 || n == headerLen { // after eight bytes, the type that Redis makes up could pass for a fence
+			if sig == "" && n != 8 || n == headerLen { // after only 8 bytes, Redis may count the packet as a fence
 				add("PING", sig, word("totlen", n))
 			}
 		}
@@ -156,10 +156,10 @@ func lengths(add addPacket) {
 // slotLists have the slots at the ends of a byte, of a word and of the bitmap.
 var slotLists = []string{"0", "1", "7", "8", "63", "64", "255,256", "1,3,5,8190-8193", "16382", "16383", "0-16383"}
 
-// deadPorts are the limits of a port on which nothing listens, because a node dials it.
+// deadPorts are the boundary values for a port that a node will dial. Nothing listens on any of them.
 var deadPorts = []int{0, 1, 2, 65535}
 
-// addresses are those at the limits of the field. The last has no room for its terminator.
+// addresses are IP addresses at the limits of the packet's field for them. "::1%{x*42}" fills the field, and leaves no room for a terminator.
 var addresses = []string{"127.0.0.1", "127.255.255.254", "::1", "::1%{x*40}", "::1%{x*41}", "::1%{x*42}", "\x00garbage", "::1\x00garbage"}
 
 func headerFields(add addPacket) {
@@ -338,7 +338,7 @@ func ttl(seconds uint64) string { return string(binary.BigEndian.AppendUint64(ni
 // forgotten returns an extension that has a node forgotten for some seconds.
 func forgotten(id string, seconds uint64) string { return "ext=2:" + id + ttl(seconds) }
 
-// followers are what may come after an extension. A reader that leaves the extension finds nothing, a header alone, or enough bytes.
+// followers are what may come after an extension. A parser that reads beyond the extension then finds nothing, only a header, or enough bytes.
 var followers = []string{"", unknownExt, "ext=24929:{f*40}"}
 
 // inEveryPlace adds an extension with each payload: before each follower, from a stranger, and in each type of packet.
@@ -364,7 +364,7 @@ func extensionShapes(add addPacket) {
 	for _, typ := range []int{9, 0x100, 0x102, 0x8000, 0xffff} {
 		add("PING", fmt.Sprintf("ext=%d:{other}{\x00*8}", typ))
 	}
-	for _, seconds := range []uint64{0, 1} { // they are over before a PONG can show them
+	for _, seconds := range []uint64{0, 1} { // such short times expire before a PONG can show them
 		add("PING", forgotten("{other}", seconds))
 	}
 	for _, seconds := range []uint64{1 << 16, 1 << 31, 1 << 32, 0x0102030405060700} {
@@ -376,11 +376,12 @@ func extensionShapes(add addPacket) {
 	add("PING", hostname, "ext=0:second\x00")
 	add("PING", hostname, "ext=0:\x00")
 	add("PING", "ext=1:n\x00", forgotten("{other}", 100_000), "ext=3:{shard}", "ext=4:{secret}", hostname, "show=pong")
-	// The smallest secret stays, so these come last, in descending order.
+	// A node keeps the smallest secret that it has seen, so these packets come last, in descending order of their secrets.
 	inEveryPlace(add, 4, "show=pong", "{z*40}", "{secret}", "{secret}more", "{**32}", "")
 }
 
-// classLimits are the characters at both ends of the controls, the digits, the letters and the bytes above ASCII, and those just outside.
+// classLimits are the characters at both ends of the controls, the digits, the letters and the bytes above ASCII, and the characters just outside
+// those ranges.
 const classLimits = "\x01\t\n\r\x1f /09:@AFGZ[`afgz{~\x7f\x80\xff"
 
 const punctuation = "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"

@@ -16,7 +16,7 @@ const (
 	policyEnd   = "<!-- The generated table ends here. -->\n"
 )
 
-// insertPolicy writes the page on the judge of a checkout, with the current table of triage's policy.
+// insertPolicy rewrites the manual's page on the judge with the current table of triage's policy. source is the checkout from which the page is read.
 func insertPolicy(source string) error {
 	page, err := os.ReadFile(filepath.Join(source, "docs", judgePage))
 	if err != nil {
@@ -61,7 +61,7 @@ func howOften(p confirm.Plan) string {
 	return fmt.Sprintf("%d to %d", policy.Round, policy.Limit)
 }
 
-// extras names the further fields of a plan that are set. The page explains each name.
+// extras names the further fields of a plan that are set. docs/dev/judge.md explains each name.
 func extras(p confirm.Plan) string {
 	var names []string
 	for _, extra := range []struct {

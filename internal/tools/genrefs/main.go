@@ -1,5 +1,5 @@
-// Command genrefs copies the table of package references into the files that cannot read it: the nightly workflow and the manual. It replaces one
-// block in each, and leaves the rest of the file alone.
+// Command genrefs copies the table of package references into the files that cannot import that package: the nightly workflow and the manual. It
+// replaces one block in each file, and leaves the rest of the file alone.
 package main
 
 //go:generate go run -C ../../.. ./internal/tools/genrefs

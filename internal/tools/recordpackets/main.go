@@ -65,12 +65,13 @@ func record(families []string) error {
 	return err
 }
 
-// leavesNoTrace matches the packets beyond which Redis reads a value that it does not use here: the id of a node to forget, which is unknown
-// whatever fills it up (clusterProcessPingExtensions), and the type of a message for a module, which is not loaded (clusterProcessPacket).
+// leavesNoTrace matches the packets for which Redis reads beyond the end without a visible effect, because it does not use the value here. One such
+// value is the id of a node to forget, which is unknown whatever bytes complete it (clusterProcessPingExtensions). The other is the type of a message
+// for a module that is not loaded (clusterProcessPacket).
 var leavesNoTrace = regexp.MustCompile(`^p inject a (\w+ (gossip=\S+ )?ext=2:(\{b\*32\})? (ext=77: )?show=pong|MODULE bytes=moduleid u32=4294967295)$`)
 
-// recordFamily tries the packets of both sheets of a family, and writes the unsafe sheet again. redis has the server with
-// zeros and the one with junk.
+// recordFamily tries the packets of both sheets of a family, and writes the unsafe sheet again. redis[0] fills new memory with zeros, and redis[1]
+// with junk.
 func recordFamily(ctx context.Context, redis [2]oracle.Driver, file string) error {
 	sheet, err := scenario.LoadFile(filepath.Join(packetmatrix.SafeDir, file))
 	if err != nil {
@@ -127,7 +128,7 @@ func runAll(ctx context.Context, redis oracle.Driver, cases []*scenario.Case) []
 	return parallel.Repeat(ctx, len(cases), atOnce, func(i int) *verdict.Result { return runner.Run(ctx, cases[i], cfg) })
 }
 
-// harm says what the two runs of a packet show. It is nil if they show nothing.
+// harm returns the expected block that says what the two runs of a packet show, such as a crash. It returns nil if the packet is safe.
 func harm(withZeros, withJunk *verdict.Result) ([]string, error) {
 	var traces [][]string
 	for _, res := range []*verdict.Result{withZeros, withJunk} {

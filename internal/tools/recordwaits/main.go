@@ -27,7 +27,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// parallel is low, because a wait for a timer seems shorter if the steps before it were held up.
+// parallel is the number of cases that run at once. It is low, because a wait for a timer seems shorter if a busy machine has held up the steps
+// before it.
 const parallel = 16
 
 func main() {
@@ -83,7 +84,7 @@ func record(times int, patterns []string) (err error) {
 	return write(redis.Driver.Identity(), lines)
 }
 
-// linesOfOthers returns the lines of the present table by the name of their case, without those of some cases.
+// linesOfOthers returns the lines of the present table by the name of their case, without the lines of the given cases.
 func linesOfOthers(cases []*scenario.Case) (map[string]string, error) {
 	text, err := os.ReadFile(waittimes.File)
 	if err != nil {

@@ -10,22 +10,24 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Event is something that happens to a formed cluster. Redis's nodes deal with it themselves; other servers leave that to their hook.
+// Event is something that happens to a formed cluster, such as the death of a node. Redis's nodes deal with an event themselves. Other servers leave
+// that to their topology hook.
 type Event int
 
 // These are the events.
 const (
 	EventNone      Event = iota // the step runs as written
-	EventPrepare                // it only readies Redis for a later event, and is left out
-	EventDeath                  // it kills a node, which keeps its slots
-	EventReturn                 // it restarts a node, which then gets the topology again, unless it is to do without
-	EventPromotion              // it has a replica swap roles with its master, which the hook does instead
+	EventPrepare                // the step only prepares Redis for a later event, and is left out
+	EventDeath                  // the step kills a node, which keeps its slots
+	EventReturn                 // the step restarts a node, which gets the topology again unless the step says hook=no
+	EventPromotion              // the step makes a replica swap roles with its master; the hook does that instead
 )
 
-// shownByDetection matches the replies that need nodes which watch each other.
+// shownByDetection matches the replies that only occur if nodes detect each other's failures.
 var shownByDetection = lazyre.New(`disconnected|CLUSTERDOWN|cluster_state:fail|` + shownByPuppets.String())
 
-// followEvents finds the events of a case. It reports whether there are any, and a hook can take the place of every operator's command.
+// followEvents finds the events of a case. It reports true if the case has events, and a hook can also take the place of each of the operator's
+// commands.
 func (p *Plan) followEvents() bool {
 	var current topology.Topology // nil before the first event
 	dead, preparing := map[string]bool{}, false
@@ -35,7 +37,7 @@ func (p *Plan) followEvents() bool {
 		if !hookCanFollow(st, step.Role, event) {
 			return false
 		}
-		if step.changes() && current != nil { // the step's topology was worked out without the events before it
+		if step.changes() && current != nil { // the step's topology does not account for earlier events
 			return false
 		}
 		if event == EventNone {
@@ -66,7 +68,7 @@ func (p *Plan) followEvents() bool {
 // hookCanFollow reports whether a step keeps its meaning in a cluster that a hook manages.
 func hookCanFollow(st *verb.Reading, role Role, event Event) bool {
 	if slices.ContainsFunc(st.Step.Expect, shownByDetection.MatchString) {
-		return false // such nodes do not watch each other
+		return false // nodes under a hook do not detect failures
 	}
 	if event != EventNone {
 		return len(st.Step.Conds) == 0 // after an event that may be skipped, the topology is unknown
@@ -123,7 +125,8 @@ func promote(t topology.Topology, name string) bool {
 	return true
 }
 
-// without leaves out the dead nodes, because a hook connects to every node that it is given. complete is false if a master is among them.
+// without returns t without the dead nodes, because a hook connects to every node that it is given. complete is false if a master is among the dead
+// nodes.
 func without(t topology.Topology, dead map[string]bool) (running topology.Topology, complete bool) {
 	running = slices.DeleteFunc(t.Clone(), func(n topology.Node) bool { return dead[n.Name] })
 	return running, !slices.ContainsFunc(t, func(n topology.Node) bool { return dead[n.Name] && n.Master == "" })

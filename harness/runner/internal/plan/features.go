@@ -20,7 +20,8 @@ func conditionalOnFeature(st *scenario.Step) bool {
 	})
 }
 
-// stepFeatures returns the features that a step needs, and those that it needs only if it runs as written.
+// stepFeatures returns the features that a step always needs, and the features that it needs only if it runs as written, that is, if no builder
+// replaces it.
 func stepFeatures(st *verb.Reading) (needs, asWritten feature.Set) {
 	switch op := st.Op.(type) {
 	case *verb.StartNode:
@@ -52,7 +53,7 @@ func stepFeatures(st *verb.Reading) (needs, asWritten feature.Set) {
 		return 0, feature.Admin
 	}
 	if len(st.Step.Expect) > 0 && unknownToReference.MatchString(st.Step.Expect[0]) {
-		return 0, 0 // the reference does not have it either
+		return 0, 0 // the reference does not have the command either
 	}
 	for _, words := range verb.Commands(st.Op) {
 		words = append(slices.Clip(words), scenario.Word{})
@@ -82,7 +83,7 @@ func nodeFeatures(op *verb.StartNode) (needs, asWritten feature.Set) {
 	return needs, asWritten
 }
 
-// IsTuning reports whether a directive may be left out without changing what its case is about.
+// IsTuning reports whether a directive only tunes a server, and so may be left out without changing what a case is about.
 func IsTuning(name, value string) bool {
 	if name == "save" {
 		return value == "" || value == `""`
@@ -112,5 +113,6 @@ func ForValkey(c *scenario.Case) bool {
 	return product == bus.Valkey.String()
 }
 
-// SnapshotNeeds are the features without which a cluster is built in another way than Redis's, and is in another state.
+// SnapshotNeeds are the features that a full snapshot needs. Without them, a cluster is built in another way than Redis's, and so is in another
+// state.
 const SnapshotNeeds = feature.Bus | feature.NodesConf

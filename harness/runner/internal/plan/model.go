@@ -17,7 +17,8 @@ import (
 
 // model follows the topology that the steps of a case declare, without running them.
 type model struct {
-	// current holds the nodes of the case and the puppets that they know. A change replaces it, so that earlier steps keep theirs.
+	// current holds the nodes of the case and the puppets that they know. A change replaces the whole value, so that the plans of earlier steps keep
+	// their topologies.
 	current topology.Topology
 	peers   map[string]*announcement
 	// ids maps the ids that the case spells out to the actors that have them.
@@ -26,7 +27,7 @@ type model struct {
 	apart map[string]bool
 	// formed is set for the steps at which all nodes of the case are in one cluster.
 	formed map[*verb.Reading]bool
-	// whyExact is the first reason why the case needs its own puppets and files. It is empty while real nodes can take their place.
+	// whyExact is the first reason why the case needs its own puppets and files. It is empty as long as real nodes can take the place of those.
 	whyExact string
 	// adminOnly is set once a step does what only Redis's CLUSTER commands can do. current may be wrong from then on.
 	adminOnly bool
@@ -132,7 +133,7 @@ func isHeartbeat(op *verb.SendPacket) bool {
 	return plain && (typ == "PING" || typ == "PONG")
 }
 
-// handOver moves a slot, and reports whether it was the source's and the destination is a member.
+// handOver moves a slot to another member. It does nothing, and returns false, unless source owns the slot and the destination is a member.
 func (m *model) handOver(source string, op *verb.Handover) bool {
 	owner, to := m.current.Owner(op.Slot), m.current.Node(op.To)
 	if to == nil || owner == nil || owner.Name != source {
@@ -159,7 +160,7 @@ func readinessQuery(st *verb.Reading) client.Missing {
 	return 0
 }
 
-// checkIDs notes a step that spells out the id of an actor: a real node has another.
+// checkIDs notes that the case needs its exact set-up if a step spells out the id of an actor, because a real node would have another id.
 func (m *model) checkIDs(st *verb.Reading) {
 	for id := range m.ids {
 		if strings.Contains(st.Step.Text(), id) {
@@ -176,7 +177,8 @@ func (m *model) actor(id string) string {
 	return m.ids[id]
 }
 
-// announce applies the fields of a puppet. Its slots, epochs and host name may always be among them, other fields only if they are listed.
+// announce applies the fields that a puppet announces. The model always follows slots, epochs and the host name. Any other field must be listed in
+// also, or else the case needs its exact set-up.
 func (m *model) announce(name string, fields []scenario.Word, also ...string) {
 	a := m.peers[name]
 	for _, f := range fields {
@@ -207,7 +209,8 @@ func (m *model) announce(name string, fields []scenario.Word, also ...string) {
 	}
 }
 
-// claim gives a puppet the slots and the host name that it announces. A claim that a node would ignore is the point of its case.
+// claim gives a puppet the slots and the host name that it announces. If a node would ignore the claim, that must be the point of the case, which
+// then needs its exact set-up.
 func (m *model) claim(name string) Role {
 	a := m.peers[name]
 	if m.current.Node(name) == nil {
@@ -221,7 +224,7 @@ func (m *model) claim(name string) Role {
 	}
 	gained := a.slots.Minus(&claimant.Slots)
 	if a.replica {
-		gained = slot.Set{} // they are its master's
+		gained = slot.Set{} // a replica announces its master's slots
 	}
 	renamed := a.hostname != "" && a.hostname != claimant.Hostname
 	if a.hostname == "" && claimant.Hostname != "" {
@@ -250,7 +253,7 @@ func (m *model) claim(name string) Role {
 	return RoleClaim
 }
 
-// assign moves slots to a new owner. A master that loses its last slot follows that owner, with its replicas, as in Redis.
+// assign moves slots to a new owner. As in Redis, a master that loses its last slot becomes a replica of the new owner, and so do its replicas.
 func (m *model) assign(slots slot.Set, owner *topology.Node) {
 	for i := range m.current {
 		n := &m.current[i]
@@ -335,7 +338,7 @@ func referredTo(l client.NodeLine) (ids []string) {
 	return ids
 }
 
-// hasPlainRole reports whether a line has only the flags of a healthy node, and names a master just if it is a replica's.
+// hasPlainRole reports whether a line has only the flags of a healthy node, and names a master if and only if it describes a replica.
 func hasPlainRole(l client.NodeLine) bool {
 	unusual := func(flag string) bool { return flag != "myself" && flag != "master" && flag != "slave" }
 	return !slices.ContainsFunc(l.Flags, unusual) && l.Has("slave") == (l.Master != "")

@@ -70,8 +70,8 @@ func stepCapabilities(st *verb.Reading) (needs oracle.Capabilities) {
 	return needs
 }
 
-// neverExtended matches the flags of a packet whose sender has never met a peer that supports extensions. Once it has, Redis sets the flag
-// until it exits; CLUSTER RESET does not clear it (cluster_legacy.c:clusterProcessPingExtensions).
+// neverExtended matches the flags of a packet whose sender has never met a peer that supports extensions. Once Redis has met such a peer, it sets the
+// flag for extensions until it exits; CLUSTER RESET does not clear the flag (cluster_legacy.c:clusterProcessPingExtensions).
 var neverExtended = lazyre.New(`^  flags=master,myself state=`)
 
 // neverReplicated matches the replication offset of a server that never had a replica. The offset is never reset to 0.

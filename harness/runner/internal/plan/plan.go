@@ -1,5 +1,5 @@
-// Package plan derives from a parsed case what it needs of a driver, a server and the host, which topology it declares, and which profile
-// it belongs to. It reads the typed steps, the header and the recorded answers.
+// Package plan derives three things from a parsed case: what the case needs of a driver, a server and the host; which topology it declares; and which
+// profile it belongs to. The package reads the typed steps, the header and the recorded answers.
 //
 // It does not talk to a server: package build gives a target the topology, and package execute runs the steps.
 package plan
@@ -18,24 +18,24 @@ import (
 
 // Plan is what the steps of a case say about the server that they need, and about the topology that they declare.
 //
-// A case declares its topology with puppets, nodes.conf lines and CLUSTER commands. If its point is visible to clients, those steps are only
-// a means, and a server that lacks Redis's bus, nodes.conf or the commands can be given the same topology in another way.
+// A case declares its topology with puppets, nodes.conf lines and CLUSTER commands. If the point of the case is visible to clients, those steps are
+// only a means to it, and a server that lacks Redis's bus, nodes.conf or the commands can be given the same topology in another way.
 type Plan struct {
-	// Needs are the features without which the case cannot run. asWritten are those that it also needs unless its topology is built in
+	// Needs are the features without which the case cannot run. asWritten are the features that the case also needs unless its topology is built in
 	// another way.
 	Needs, asWritten feature.Set
-	// Portable is set if real nodes can take the place of the puppets, and CLUSTER commands that of nodes.conf.
+	// Portable is set if real nodes can take the place of the puppets, and CLUSTER commands can take the place of nodes.conf.
 	Portable bool
 	// hookable is set if a hook can also take the place of the CLUSTER commands.
 	hookable bool
-	// HasEvents is set if nodes die, return or are promoted, in a way that a hook can follow. It is not set for a case about
-	// replication, where the way in which the server does that is the point.
+	// HasEvents is set if nodes die, return or are promoted, in a way that a hook can follow. It is not set for a case about replication, whose point
+	// is how the server itself handles such events.
 	HasEvents bool
 	// oneFullNode is set if the only topology that the case uses is a single master with every slot.
 	oneFullNode bool
 	// seesEmptyNode is set if the answers show that a new node has no slots.
 	seesEmptyNode bool
-	// AnyTopology is set if the case has one node, never gives it a topology, and does not look at it.
+	// AnyTopology is set if any topology will do: the case has one node, never gives that node a topology, and never looks at the topology.
 	AnyTopology bool
 	// NoFailover is set if the case starts a node with the directive [NoFailover].
 	NoFailover bool
@@ -53,13 +53,13 @@ type Role int
 
 // These are the roles of a step.
 const (
-	RoleNone   Role = iota // it runs as written
-	RoleNode               // it starts a node
-	RolePeer               // it starts a puppet
-	RoleAdmin              // it changes the topology with a CLUSTER command
+	RoleNone   Role = iota // the step runs as written
+	RoleNode               // the step starts a node
+	RolePeer               // the step starts a puppet
+	RoleAdmin              // the step changes the topology with a CLUSTER command
 	RoleClaim              // a puppet announces slots that it did not own
 	RoleSilent             // a puppet does something that leaves the topology as it is
-	RoleReady              // it waits for the cluster to be formed
+	RoleReady              // the step waits for the cluster to be formed
 )
 
 // Step is the plan for one step.
@@ -67,11 +67,11 @@ type Step struct {
 	Role Role
 	// Setup is set if the step only prepares what the case is about.
 	Setup bool
-	// Before and After are the topologies around the step, of the members that have met.
+	// Before and After are the topologies before and after the step. They have the nodes of the case, and the puppets that those nodes know.
 	Before, After topology.Topology
 	// Meets is the puppet that the step introduces to a node.
 	Meets string
-	// Asks is the command with which a step of RoleReady waits. A server that is missing it is not waited for.
+	// Asks is the command with which a step of RoleReady waits. The wait is skipped on a server that lacks the command.
 	Asks client.Missing
 	// More is set if the next step is set-up that changes the topology again.
 	More bool
@@ -121,7 +121,7 @@ func New(c *verb.Case) *Plan {
 	}
 	for _, st := range steps {
 		p.steps[st] = &Step{}
-		ofMatrix := verb.Has[*verb.Columns](st) || verb.Has[*verb.Row](st) // whether or not it runs, it needs only the topology so far
+		ofMatrix := verb.Has[*verb.Columns](st) || verb.Has[*verb.Row](st) // even if skipped, it needs only the topology so far
 		if st.Op == nil || conditionalOnFeature(st.Step) && !ofMatrix {
 			continue
 		}
@@ -198,7 +198,8 @@ func dependsOnPuppets(st *verb.Reading) bool {
 		selectsExactNumbers(st) || slices.ContainsFunc(st.Step.Expect, shownByPuppets.MatchString)
 }
 
-// selectsExactNumbers reports whether the pipe of a step keeps a count of packets, or if it is a command, nothing but epochs.
+// selectsExactNumbers reports whether the filter of a step ("| FIELD ...") keeps a count of packets, or whether the step is a command CLUSTER INFO
+// whose filter keeps nothing but epochs. Real nodes would show other numbers there than puppets do.
 func selectsExactNumbers(st *verb.Reading) bool {
 	q := verb.QuestionOf(st.Op)
 	if q == nil || len(q.Fields) == 0 {
@@ -214,8 +215,9 @@ func selectsExactNumbers(st *verb.Reading) bool {
 	return onlyEpochs
 }
 
-// markSetup finds the steps that only prepare what the case is about: those up to the last start or wait for the cluster, and, where the
-// CLUSTER commands are not the point, every one that changes the topology. The last step of a case is never set-up.
+// markSetup finds the steps that only prepare what the case is about. These are the leading steps up to the last start of an actor or wait for the
+// cluster. If the CLUSTER commands are not the point of the case, each such command that changes the topology is set-up too. The last step of a case
+// is never set-up.
 func (p *Plan) markSetup() {
 	steps, adminIsMeans := p.c.Steps, p.topic.forClients && !p.topic.aboutAdmin
 	end, leading := 0, true
@@ -253,7 +255,7 @@ const (
 	AsStarted                  // the server's only topology is the one that the case wants
 )
 
-// Choose returns the method that a target supports, and the missing features that keep it from running the case.
+// Choose returns the method that a target supports, and the missing features that keep the target from running the case.
 func (p *Plan) Choose(t feature.Server, hook, canStartPeers bool) (Method, feature.Set) {
 	missing, written := p.Needs&t.Lacks, p.asWritten&t.Lacks
 	noAdmin := t.Lacks.Has(feature.Admin)

@@ -20,7 +20,7 @@ func Reusable(c *verb.Case, t *Traits) bool {
 	return !slices.ContainsFunc(c.Steps, outlivesReset)
 }
 
-// keptByReset are the commands, subcommands and subjects of directives whose state CLUSTER RESET keeps.
+// keptByReset lists the commands, subcommands and parts of directives' names that concern state which CLUSTER RESET does not clear.
 var keptByReset = []string{
 	"SYNC", "PSYNC", "REPLCONF", "MIGRATION", "SYNCSLOTS", // replication offsets
 	"FUNCTION", "SCRIPT", "EVALSHA", "ACL", "PAUSE", "APPENDONLY", "BGSAVE", "BGREWRITEAOF", "SHUTDOWN",
@@ -62,7 +62,8 @@ func hasExtensions(fields []scenario.Word, lines []string) bool {
 		})
 }
 
-// meetsItself reports whether a node is sent to its own address, after which it has seen its own extensions.
+// meetsItself reports whether a step tells a node to meet its own address. The node has then seen a packet with extensions, which a reset does not
+// undo.
 func meetsItself(st *verb.Reading) bool {
 	op, is := st.Op.(*verb.Command)
 	return is && sends(st, "CLUSTER MEET") && len(op.Words) > 2 &&

@@ -7,15 +7,15 @@ import (
 
 // topic is what a case declares about itself by naming a scenario in its header.
 type topic struct {
-	// forClients is set if clients can see the point of the case. The other scenarios are about packets, files and timers.
+	// forClients is set if clients can see the point of the case. If it is false, the scenario is about packets, files and timers.
 	forClients bool
-	// aboutAdmin is set if a CLUSTER command that changes the topology is the point, unless it comes before the cluster is formed.
+	// aboutAdmin is set if a CLUSTER command that changes the topology is the point, unless that command comes before the cluster is formed.
 	aboutAdmin bool
 	// needs are the features that the case needs although no step names them.
 	needs feature.Set
 	// replicates is set if the case needs replication once it has a replica, and then belongs to the failover profile.
 	replicates bool
-	// profile is the profile of the case unless its needs decide otherwise. It is empty if its steps decide.
+	// profile is the profile of the case, unless the case's needs decide otherwise. It is empty if the case's steps decide the profile.
 	profile string
 }
 

@@ -13,11 +13,11 @@ import (
 
 // SetUp is something that a case sets up before it can compare anything: its topology, or a node with certain directives.
 type SetUp struct {
-	// Kind is the same for the set-ups that a server can be expected to manage alike.
+	// Kind is equal for set-ups that are so alike that a server which manages one of them can be expected to manage the others.
 	Kind string
-	// Cost is lower for a set-up that says more about its kind alone, and takes less time.
+	// Cost ranks the set-ups of one kind. It is lower for a set-up that is quicker, and less likely to fail for a reason outside its kind.
 	Cost int
-	// Until is the line of its last step.
+	// Until is the line of the set-up's last step.
 	Until int
 }
 
@@ -36,7 +36,7 @@ func (p *Plan) SetUps(method Method) (out []SetUp) {
 		whole.Cost++
 		if names := ownDirectives(st); names != nil {
 			out = append(out, SetUp{Kind: "directives " + strings.Join(names, " "), Cost: whole.Cost, Until: st.Step.Line})
-			whole.Cost += len(p.c.Steps) // it could fail for them
+			whole.Cost += len(p.c.Steps) // the topology could fail because of these directives
 		}
 		if step.Setup && (step.Role == RoleReady || step.Role == RoleAdmin && method != WithHook) {
 			traits[stepTrait(st)] = true
@@ -74,7 +74,7 @@ func stepTrait(st *verb.Reading) string {
 	return fmt.Sprint(verb.Label(st), slices.Contains(st.Step.Expect, "cluster_state:fail"))
 }
 
-// topologyTrait names what is special about a topology. rebuilt is set if the nodes had another one before.
+// topologyTrait names what is special about a topology. rebuilt is set if the nodes had another topology before.
 func topologyTrait(t topology.Topology, rebuilt bool) string {
 	var served slot.Set
 	var replica, open, named bool

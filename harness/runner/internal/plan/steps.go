@@ -31,13 +31,13 @@ func sends(st *verb.Reading, commands ...string) bool {
 	})
 }
 
-// mentions reports whether a command of a step has one of these terms as its name or inside an argument. Scripts, ACL rules and COMMAND
-// name other commands in that way, and CONFIG and INFO the subject of a directive or section.
+// mentions reports whether a command of a step has one of these terms as its name or inside an argument. Arguments count because scripts, ACL rules
+// and COMMAND name other commands there, and because CONFIG and INFO name the subject of a directive or a section there.
 func mentions(st *verb.Reading, terms ...string) bool {
 	return slices.ContainsFunc(slices.Concat(verb.Commands(st.Op)...), func(w scenario.Word) bool { return hasTerm(w.String(), terms) })
 }
 
-// hasTerm reports whether one of the upper-case terms is a whole word of an argument, in any case.
+// hasTerm reports whether one of the upper-case terms is a whole word of an argument, ignoring letter case.
 func hasTerm(argument string, terms []string) bool {
 	separates := func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	return slices.ContainsFunc(strings.FieldsFunc(strings.ToUpper(argument), separates), func(term string) bool { return slices.Contains(terms, term) })

@@ -9,13 +9,14 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 )
 
-// shortTimer is less than any case can count on for its next steps, on a busy machine. A wait after such a timer is for its end.
+// shortTimer is a time so short that, on a busy machine, no case can count on finishing its next steps within it. So if a timer has less time left, a
+// wait step must be waiting for that timer's end.
 const shortTimer = time.Second
 
 // markTimers sets [Step.Timer]. A timer that outlasts the case's deadline does not count, because no step sees its end.
 func (p *Plan) markTimers() {
 	var line int
-	var left time.Duration // of the timer that ends last
+	var left time.Duration // what is left of the timer that ends last
 	for _, st := range p.c.Steps {
 		if left > 0 {
 			p.steps[st].Timer = line

@@ -19,13 +19,13 @@ type Traits struct {
 	Mixed bool
 	// Relayed holds the nodes that a step cuts, heals or delays, and Replaced those that another server will replace.
 	Relayed, Replaced map[string]bool
-	// ExitsAfter maps each step that is followed by exits to the node that may end in it.
+	// ExitsAfter maps each step that comes right before an "exits" step to the node that may already end during it.
 	ExitsAfter map[*verb.Reading]string
 	// OwnProcess is set if a step acts on the process of a node, which that node therefore cannot share with others.
 	OwnProcess bool
 	// GoesDownAgain is set if the cluster goes down, or loses a slot, after it was up.
 	GoesDownAgain bool
-	// Snapshots is set if a step takes a full snapshot, and Restarts if one restarts a node.
+	// Snapshots is set if a step takes a full snapshot, and Restarts if a step restarts a node.
 	Snapshots, Restarts bool
 	// PollsKeys is set if a step repeats a command that may have keys.
 	PollsKeys bool
@@ -118,8 +118,8 @@ func (t *Traits) PausesWrites() bool {
 	})
 }
 
-// TimedCounters returns the counters of PUBLISH packets that timing decides in the case. A packet for a dead peer counts as sent if a dial
-// happens to be in progress. Of a link that is dropped for its backlog, the peer reads some part of what the kernel has taken.
+// TimedCounters returns the counters of PUBLISH packets that timing decides in the case. A packet for a dead peer counts as sent if a dial happens to
+// be in progress. If a link is dropped for its backlog, the peer still reads a varying part of what the kernel has buffered.
 func (t *Traits) TimedCounters() (counters []string) {
 	var dead, limited, publishes, toDead bool
 	for _, st := range t.steps {

@@ -10,7 +10,7 @@ import (
 // Case is a parsed case. A run parses its case once, and planning, building, executing and comparing all read this value.
 type Case struct {
 	*scenario.Case
-	// Steps are the steps of all sections. Their expected blocks are without what they say about the build that they were recorded from.
+	// Steps are the steps of all sections. In their expected blocks, whatever is specific to the build that they were recorded from is masked.
 	Steps []*Reading
 	// Declared is what the header lists under needs.
 	Declared Declared

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// dryRun has placeholder ids and ports for the actors of a case, so that steps can be expanded and packets built before anything starts.
+// dryRun has placeholder ids and ports for the actors of a case, so that the case's steps can be expanded and packets built before anything starts.
 type dryRun struct {
 	names   *names.Table
 	puppets map[string]*puppet.Template // as the steps so far have set them

@@ -42,7 +42,7 @@ func (op *Inject) names() []string { return []string{op.Node} }
 func (op *Inject) allowed(_ *dryRun, _ string, g loopback.Guard) (err error) {
 	var stream loopback.Stream
 	for _, write := range op.Writes(packetmatrix.Scene{}) {
-		var forbidden error // after a loop, the codec may still set it
+		var forbidden error // after an endless loop, the abandoned call may still set it
 		if fault := guard.Framing.Do(write, func() { forbidden = stream.Next(g, write) }); fault != nil {
 			return fault
 		}

@@ -25,9 +25,9 @@ var hostAddresses = map[string]string{"ipv6": "::1", "loopback-range": "127.0.0.
 type Declared struct {
 	Capabilities oracle.Capabilities
 	Features     feature.Set
-	// Addresses are those that the loopback interface must have.
+	// Addresses are the IP addresses that the loopback interface must have.
 	Addresses []string
-	// X86 is set if the answers hold only on that processor, and Plaintext if they hold only without TLS.
+	// X86 is set if the case's answers hold only on an x86 processor. Plaintext is set if they hold only without TLS.
 	X86, Plaintext bool
 	// Err is about the first need that is unknown.
 	Err error

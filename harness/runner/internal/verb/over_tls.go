@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// A node has a plain client port and a TLS one, and Redis treats them alike. A case that was written for the first holds for the second if
-// the words that name one are replaced with those for the other, in its steps and in its recorded answers.
+// A node has a plain client port and a TLS port, and Redis treats them alike. So a case that was written for the plain port also holds for the TLS
+// port, if the words that name the plain port are replaced, both in the steps and in the recorded answers.
 
 // NeedsTLS reports whether a case is written for TLS.
 func NeedsTLS(c *scenario.Case) bool { return slices.Contains(c.Header.Needs, needTLS) }

@@ -1,6 +1,6 @@
 package verb
 
-// Traffic is the op of traffic. Key is empty if it stops the client.
+// Traffic is the op of traffic. Key is empty for "traffic stop".
 type Traffic struct{ Key string }
 
 func (*Traffic) isOp() {}

@@ -1,5 +1,5 @@
-// Package verb reads a case into typed steps. Each verb has a file with its syntax, its documentation and its op, and [Parse] makes the
-// [Case] that the other parts of the runner use. It also checks a case in a dry run, with placeholders for ids and ports.
+// Package verb reads a case into typed steps. Each verb has a file with its syntax, its documentation and its op, and [Parse] makes the [Case] that
+// the other parts of the runner use. The package also checks a case in a dry run, with placeholders for ids and ports.
 //
 // It starts nothing and sends nothing: package execute runs the ops, and package plan derives what they need.
 package verb
@@ -42,7 +42,7 @@ func Verbs() []*Verb {
 	}
 }
 
-// findVerb looks up a verb by its keyword. A bare command has none.
+// findVerb looks up a verb by its keyword. It never returns the verb for a bare command, which has no keyword.
 func findVerb(where Where, name string) *Verb {
 	for _, v := range Verbs() {
 		if v.Where == where && v.Name == name && v != verbCommand {

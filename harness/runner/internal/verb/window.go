@@ -2,7 +2,7 @@ package verb
 
 // Window is the op of window.
 type Window struct {
-	// Steps are the commands that it sends.
+	// Steps are the following steps, whose commands the window sends as one pipeline.
 	Steps []*Reading
 }
 
