@@ -66,8 +66,8 @@ func (e *Engine) sendsNoPackets() bool {
 
 // beginInGate is [Engine.Begin] for a gate. The unsafe cases keep running after it has returned, because seeing a hang takes many seconds.
 func (e *Engine) beginInGate(ctx context.Context, b *batch) (wait func() (campaign.Stats, error)) {
-	// After a crash, the engine starts new servers for every run, which takes two seconds each. Reset that here: it would otherwise last for the rest
-	// of the gate, although the search soon avoids the trigger of the crash.
+	// Once the reference has shown corrupt memory, every episode gets new servers, which take two seconds each. Reset that here: it would otherwise
+	// last for the rest of the gate, although the search soon avoids the trigger.
 	e.corrupts.Store(false)
 	var ofCases, alone []result
 	b.pending.Go(func() {

@@ -30,8 +30,8 @@ type Mutant struct {
 	// Nth distinguishes equal changes in one function. It starts at 1.
 	Nth int `json:"nth"`
 
-	// Site is the number that a process marks when the change would have made a difference or, without a tracepoint, when its statement is
-	// reached.
+	// Site is the number that a process marks when the change would have made a difference. If that cannot be traced, the process marks it when
+	// the changed statement is reached.
 	Site int `json:"-"`
 
 	change     change

@@ -58,7 +58,7 @@ func Unwatched(ctx context.Context) context.Context {
 }
 
 // lostIn returns how much of elapsed, the time since the last sample, was lost to the load. A late sample counts as load too, because it shows what
-// the load average does not: a container that has used up its quota, or a virtual machine that was paused.
+// the count of ready threads does not: a container that has used up its quota, or a virtual machine that was paused.
 func lostIn(elapsed time.Duration, load float64) time.Duration {
 	return elapsed - time.Duration(float64(elapsed)/min(max(1, load, float64(elapsed)/float64(sampleEvery)), maxLoad))
 }

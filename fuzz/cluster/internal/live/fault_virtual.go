@@ -9,8 +9,8 @@ import (
 
 // This file has the faults that need virtual time. A schedule has them only if it runs there.
 
-// arm sets a trap that makes a node's power fail when the node next reaches a crash point. The trap is removed at the end of the round, when all
-// faults are repaired.
+// arm sets a trap that makes a node's power fail when the node next reaches a crash point. A trap that has not sprung is removed at the end of the
+// round.
 func (o *operator) arm(ctx context.Context, m *member, point sim.CrashPoint) error {
 	var down bool
 	o.locked(func() {
