@@ -65,7 +65,9 @@ func printsScore(s *evidence.Summary, opts Options) bool {
 // scoreForScripts returns the table of profiles among the lines for scripts, whose columns must not change. "not run" includes the skipped
 // cases, so that every case is in one cell.
 func scoreForScripts(s *evidence.Summary) []string {
-	line := func(cells ...any) string { return strings.TrimSpace(fmt.Sprintf("%-9s  %6v  %6v  %5v  %7v  %s", cells...)) }
+	line := func(cells ...any) string {
+		return strings.TrimSpace(fmt.Sprintf("%-9s  %6v  %6v  %5v  %7v  %s", cells...))
+	}
 	lines := []string{faint.Render(line("profile", "passed", "failed", "known", "not run", nextHeading(s)))}
 	for _, p := range s.Profiles {
 		lines = append(lines, line(p.Profile, p.Passed, p.Failed, p.Known, p.NotRun+p.Skipped, next(s, p)))
