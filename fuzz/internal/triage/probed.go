@@ -42,7 +42,7 @@ func (p *Pending) Take() (found []Candidate) {
 	return found
 }
 
-// ProbeInput is the input with which an engine has probed the clock.
+// ProbeInput is the short input with which a fuzzer has tested whether a server can run in virtual time.
 type ProbeInput struct {
 	Engine subject.Engine
 	// Fuzzer is the name of the engine, and File that of a finding's input.

@@ -78,8 +78,8 @@ func Begin(ctx context.Context, plans Plans, o Options) Phases {
 	return Phases{begin(ctx, plans.Swarm, o), begin(ctx, plans.Bus, o)}
 }
 
-// Overlapping returns a copy of settings that starts a postponed search once only a few cases are left. cases is the number of all cases. Without
-// this overlap, the processors would idle during the reruns of one flaky case, which can take minutes.
+// Overlapping returns a copy of settings with which the fuzzers that wait for the cases start once only a few cases are left. cases is the number of
+// all cases. Without this overlap, the processors would idle during the reruns of one flaky case, which can take minutes.
 func (p Phases) Overlapping(ctx context.Context, settings gate.Run, cases int) gate.Run {
 	hasResult := map[string]bool{}
 	counted := func(event func(*verdict.Result)) func(*verdict.Result) {

@@ -29,7 +29,8 @@ var source string
 // Set has the breakpoints of one build. It is safe for concurrent use.
 type Set struct {
 	dir string
-	// off is set once servers are to start without the library. A set shares off with its copy from [Set.Inert]. inert is set only in that copy.
+	// off is set once servers are to start without the preloaded library that sets the breakpoints. The reference's copy of the set, from
+	// [Set.Inert], shares off with the target's. inert is set only in that copy.
 	off   *atomic.Bool
 	inert bool
 	// head, lines and original do not change after [Set.Arm]. original has, for each address of lines that lies in code, the byte that the breakpoint

@@ -12,8 +12,8 @@ import (
 
 // A ruling covers one step. If that step has kept two builds from comparing the rest of a case, the case is repeated without it.
 
-// frequentFailure is how often one inherited failure may end a case or a repetition. After that, cases are no longer repeated to get past that
-// failure, because each repetition costs new servers.
+// frequentFailure is how often one failure that both builds have may end a case or a repetition. After that, cases are no longer repeated to get
+// past that failure, because each repetition costs new servers.
 const frequentFailure = 50
 
 // decideRest repeats a case without the steps that ended it early, until every other step has been compared. It merges the repetitions into res. For

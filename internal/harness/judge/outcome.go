@@ -21,7 +21,7 @@ const (
 	TakeTurns Duty = "take-turns"
 	// TakeTurnsAlone is TakeTurns without another build to compare with. Nothing then tells a bug of the target from a bug of the library.
 	TakeTurnsAlone Duty = "take-turns-alone"
-	// BearBreakpoints is no requirement: the failure shows only with the breakpoints that slotdiff has put on the target.
+	// BearBreakpoints marks a failure that shows only with the breakpoints that slotdiff has put on the target. No server is blamed for it.
 	BearBreakpoints Duty = "bear-breakpoints"
 	// Released is a requirement that is waived, because the reference has been seen to violate it.
 	Released Duty = "released"

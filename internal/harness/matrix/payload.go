@@ -74,7 +74,8 @@ func withoutOrder(dumped []byte) []byte {
 	return fmt.Appendf(nil, "%d bytes whose sum is %d", len(p.Body), sum)
 }
 
-// blameReadBack returns the first command whose replies differ in two answers of a [ReadsBack] row, and those replies.
+// blameReadBack compares two answers of a row that stores a value and then reads it back ([ReadsBack]), such as RESTORE followed by DUMP. It returns
+// the first of those commands whose replies differ, and both replies.
 func (c *Cell) blameReadBack(wanted, given []string) (command string, want, got []string) {
 	if wanted[0] != given[0] {
 		return c.Row.Command(), wanted[:1], given[:1]

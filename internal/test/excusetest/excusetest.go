@@ -30,7 +30,7 @@ const (
 	Hang         Fault = "hang"
 )
 
-// Faults lists the columns of the table.
+// Faults lists the faults that each line of excuses.txt injects, in the order of that file's columns.
 func Faults() []Fault {
 	return []Fault{WrongValue, VaryingValue, Error, LostExpiry, LostReply, Crash, Hang}
 }

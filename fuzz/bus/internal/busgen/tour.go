@@ -62,9 +62,9 @@ func knownPackets() []*seed {
 // Packets returns the number of known packets in the leg.
 func (l Leg) Packets() int { return len(l.packets) }
 
-// Travel returns the next episode of a leg. The episode ends early if a packet changes the node's role. As in any compared episode, an unsafe packet
-// is held back. rest returns what is left of the leg if the episode has got as far as the op with that index. The rest always has fewer packets than
-// leg, so a loop over it ends.
+// Travel returns the next episode of a leg, which is a list of known packets for a node in one role. The episode ends early if a packet changes that
+// role. As in any compared episode, a packet that would break Redis is held back. rest(i) returns the packets that are left if the episode has run
+// up to its op i. That is always fewer than leg has, so a loop over the rest ends.
 func (o Options) Travel(leg Leg) (e *Episode, rest func(op int) Leg) {
 	g := newGenerator(fromSeed(0), o)
 	g.e.Met = []int{ActorP, ActorQ}

@@ -39,7 +39,7 @@ type Identity struct {
 	Hidden netip.AddrPort
 }
 
-// New returns an empty table for a side that runs.
+// New returns an empty table for servers that really start. Unlike [NewDry], it reserves a port for each $a.freeport.
 func New() *Table {
 	n := NewDry()
 	n.free = map[string]*oracle.Port{}
