@@ -84,10 +84,13 @@ func (c *Command) addAwkward(complete [][]string, add func([]string)) {
 	}
 }
 
-// given returns the top-level argument at a position. Keys that follow a count are treated as required.
+// given returns the top-level argument at a position. Keys that follow a count are treated as required, and so are words that follow a marked count.
 func (c *Command) given(position int) arg {
 	a := c.args[position]
 	a.optional = a.optional && (position == 0 || c.args[position-1].use != useCount || a.kind != kindKey)
+	if a.counted && c.style.showsCounts() {
+		a.optional = false
+	}
 	return a
 }
 
@@ -136,6 +139,9 @@ func (c *Command) forms(a *arg) (out [][]string) {
 func (c *Command) once(a *arg, n int) (out [][]string) {
 	switch a.kind {
 	case kindToken:
+		if a.count != "" && c.style.showsCounts() { // the next argument is the last of the values
+			return [][]string{append([]string{countMark + a.count}, slices.Repeat([]string{"1"}, repeats-1)...)}
+		}
 		return [][]string{nil}
 	case kindOneOf:
 		for i := range a.kids {

@@ -38,8 +38,11 @@ type arg struct {
 	optional bool
 	multiple bool
 	repeat   bool // the token precedes each repetition
-	isCount  bool // it says how often the next argument is repeated
-	kids     []arg
+	// count is empty unless the argument has a count of the arguments that follow. It tells the counts of one command apart.
+	count string
+	// counted is set for an optional word that a count before it includes.
+	counted bool
+	kids    []arg
 }
 
 // Command is one entry of the catalog.
@@ -83,7 +86,7 @@ func NewCatalog(table []commands.Info, documented []commands.Doc) *Catalog {
 		cmd.family = familyOf(info.Name, d.Group)
 		cmd.args = compile(d.Arguments, d.Group)
 		cmd.markKeyCounts()
-		markCounts(cmd.args)
+		markCounts(cmd.args, "")
 		cmd.Keyed = len(info.KeySpecs) > 0
 		cmd.Write = slices.Contains(info.Flags, "write")
 		cmd.Blocks = slices.Contains(info.Flags, "blocking")

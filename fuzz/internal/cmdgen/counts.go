@@ -17,14 +17,37 @@ const countMark = "\x00count"
 
 var countName = lazyre.New(`^num|(^|[-_])count$`)
 
-// markCounts finds the integers that say how often the next argument is repeated. The name tells them from an index or a size.
-func markCounts(args []arg) {
+// listKeyword begins a count and that many values. The tables of vector sets have the keyword alone, and a single value after it.
+const listKeyword = "VALUES"
+
+// markCounts finds the counts among the arguments of a command or of a block. An integer's name tells it from an index or a size. path names
+// the enclosing blocks.
+func markCounts(args []arg, path string) {
 	for i := range args {
-		a := &args[i]
-		precedesList := i+1 < len(args) && args[i+1].multiple && args[i+1].token == nil
-		a.isCount = a.use == useCount || a.kind == kindInteger && precedesList && countName.MatchString(a.name)
-		markCounts(a.kids)
+		a, rest := &args[i], args[i+1:]
+		name := path + "/" + a.name
+		hasCountName := a.kind == kindInteger && countName.MatchString(a.name)
+		switch {
+		case a.use == useCount, hasCountName && beginsWithList(rest), a.kind == kindToken && string(a.token) == listKeyword:
+			a.count = name
+		case hasCountName && a.token == nil && areChoiceOfWords(rest):
+			a.count = name
+			for j := range repeats {
+				rest[j].counted = true
+			}
+		}
+		markCounts(a.kids, name)
 	}
+}
+
+func beginsWithList(args []arg) bool {
+	return len(args) > 0 && args[0].multiple && args[0].token == nil
+}
+
+// areChoiceOfWords reports whether the arguments are several optional keywords, as after METRICS in HOTKEYS START. A single keyword is an
+// option, such as WITHSCORES after the size of a reply.
+func areChoiceOfWords(args []arg) bool {
+	return len(args) >= repeats && !slices.ContainsFunc(args, func(a arg) bool { return a.kind != kindToken || !a.optional })
 }
 
 // wrongCounts returns the values that a count of n gets. A parser may add a position to it, double it, or cut it to 32 bits, so some of

@@ -11,12 +11,16 @@ import (
 )
 
 func TestEveryCountMeetsItsLimits(t *testing.T) {
-	for name, call := range map[string]string{
-		"hexpire":   "HEXPIRE @k 100000000 FIELDS N 1 2",
-		"msetex":    "MSETEX N @k 1 @k 2",
-		"eval":      `EVAL "return 1" N @k @k`,
-		"xackdel":   "XACKDEL @k 1 IDS N 1 2",
-		"trimslots": "TRIMSLOTS RANGES N 3300 3300 3301 3301",
+	for call, name := range map[string]string{
+		"HEXPIRE @k 100000000 FIELDS N 1 2":                 "hexpire",
+		"MSETEX N @k 1 @k 2":                                "msetex",
+		`EVAL "return 1" N @k @k`:                           "eval",
+		"XACKDEL @k 1 IDS N 1 2":                            "xackdel",
+		"TRIMSLOTS RANGES N 3300 3300 3301 3301":            "trimslots",
+		"VADD @k VALUES N 1 1 1":                            "vadd",
+		"VSIM @k VALUES N 1 1":                              "vsim",
+		"HOTKEYS START METRICS N CPU NET":                   "hotkeys|start",
+		"HOTKEYS START METRICS 2 CPU NET SLOTS N 3300 3301": "hotkeys|start",
 	} {
 		_, r := LoadCatalog().ByName[name].CountRow()
 		if r == nil {
@@ -49,5 +53,14 @@ func TestOnlyWhatAnnouncesArgumentsIsACount(t *testing.T) {
 	slices.Sort(got)
 	if diff := cmp.Diff([]string{"item-count", "numitems"}, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// These counts are the size of a reply, although a keyword may follow them. The most negative ones ask for a reply without an end.
+func TestSizeOfAReplyIsNoCount(t *testing.T) {
+	for name := range strings.FieldsSeq("hrandfield zrandmember srandmember vrandmember geosearch georadius lpop") {
+		if _, r := LoadCatalog().ByName[name].CountRow(); r != nil {
+			t.Errorf("%s has calls like %s", name, spelled(r)[0])
+		}
 	}
 }

@@ -43,6 +43,9 @@ func (s *style) repeats(a *arg) int {
 	return repeats
 }
 
+// showsCounts reports whether each count is marked, and has all the arguments that it counts.
+func (s *style) showsCounts() bool { return s != nil && s.marksCounts }
+
 func hasRepeatable(args []arg) bool {
 	return slices.ContainsFunc(args, func(a arg) bool { return a.multiple || hasRepeatable(a.kids) })
 }
@@ -75,8 +78,8 @@ func (s *style) values(c *Command, a *arg, n int) []string {
 	}
 	n += s.repetition
 	switch name := strings.TrimPrefix(a.name, "not-"); {
-	case a.isCount && s.marksCounts:
-		return []string{countMark + name}
+	case a.count != "" && s.marksCounts:
+		return []string{countMark + a.count}
 	case a.use == useSlot && strings.HasPrefix(name, "end"):
 		return []string{sameSlot}
 	case a.use == useSlot && s.long:
