@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -135,6 +136,10 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 	if errors.Is(err, errBothSilent) && e.target != nil {
 		e.bed.close()
 		stats.Cut, e.lastSent, err = 1, nil, nil
+	}
+	if _, refused := errors.AsType[queuedRefusal](err); refused {
+		stats.Facts.Add(outcome.AfterFailure, 1)
+		err = nil
 	}
 	if failed, ok := errors.AsType[sideError](err); ok && failed.side.index == oracleSide && e.referenceKind() == refkind.OtherBuild {
 		err = campaign.UnsuitedError(err.Error()) // the reference may be another build of an immature server

@@ -29,15 +29,8 @@ func (e sideError) Error() string { return e.side.name + ": " + e.err.Error() }
 func (e sideError) Unwrap() error { return e.err }
 
 // setUp calls build. If a server has died or hangs since it answered its last commands, those become a candidate, and build is called again with
-// new servers. build is also retried if the target of two builds refuses the set-up, and a transient refusal becomes a candidate too.
-func (e *Engine) setUp(ctx context.Context, build func() error) (result error) {
-	var refusals []error
-	defer func() {
-		if refusals != nil && (result == nil || ctx.Err() != nil) { // otherwise the error reports it
-			note := "set-up: " + refusals[0].Error()
-			e.queued = append(e.queued, triage.Candidate{Case: caseOf(e.bed.topo, nil, note, 0), Kind: triage.Divergence, Note: note, Small: true})
-		}
-	}()
+// new servers. If only the target of two builds refuses the set-up, the error is a [queuedRefusal].
+func (e *Engine) setUp(ctx context.Context, build func() error) error {
 	for {
 		err := e.bed.ended()
 		if err == nil {
@@ -56,9 +49,8 @@ func (e *Engine) setUp(ctx context.Context, build func() error) (result error) {
 			return ctx.Err()
 		}
 		e.bed.close()
-		if failed == nil && e.isRefusalOfNewBuild(err) && len(refusals) < maxRefusals {
-			refusals = append(refusals, err)
-			continue
+		if failed == nil && e.isRefusalOfNewBuild(err) {
+			return e.queueRefusal(err)
 		}
 		if failed != nil && e.lastSent == nil {
 			e.queue(e.bed.topo, nil, failed, 0, true) // the set-up itself is to blame, and would fail again
@@ -71,8 +63,24 @@ func (e *Engine) setUp(ctx context.Context, build func() error) (result error) {
 	}
 }
 
-// maxRefusals limits the retries of a refused set-up. If one attempt in eight is refused at random, about one set-up in 4,000 still fails.
-const maxRefusals = 3
+// queuedRefusal is a refusal of the set-up that has become a candidate. It ends the episode, and the campaign goes on.
+type queuedRefusal struct {
+	error
+	// again is set if the target has refused the same step before.
+	again bool
+}
+
+func (r queuedRefusal) Unwrap() error { return r.error }
+
+// queueRefusal makes a candidate of the set-up that the target has refused, so that the judge decides whether to repeat that set-up.
+func (e *Engine) queueRefusal(err error) queuedRefusal {
+	err = fmt.Errorf("set-up: %w", err)
+	note := err.Error()
+	_, again := e.notes[note]
+	e.notes[note] = note
+	e.queued = append(e.queued, triage.Candidate{Case: caseOf(e.bed.topo, nil, note, 0), Kind: triage.Divergence, Note: note, Small: true, Again: again})
+	return queuedRefusal{err, again}
+}
 
 func (e *Engine) isRefusalOfNewBuild(err error) bool {
 	refused, ok := errors.AsType[sideError](err)

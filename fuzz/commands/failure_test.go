@@ -178,30 +178,6 @@ func TestHangInTheSetUp(t *testing.T) {
 	}
 }
 
-// A refusal that does not last goes to the judge, and the campaign goes on. A steady one is an error.
-func TestRefusalInTheSetUp(t *testing.T) {
-	longtest.Slow(t)
-	t.Parallel()
-	d := oracletest.Redis(t)
-	e := unprobedEngine(t, Options{Oracle: d, Target: d, OnlyNew: true, Commands: 500, ShrinkBudget: -1})
-	episodes(t, e, 1)
-	topo := e.bed.topo
-	refusing := func(times int) error {
-		return e.setUp(t.Context(), func() error {
-			if times--; times >= 0 {
-				return sideError{e.bed.sides[targetSide], errRefused}
-			}
-			return e.bed.build(t.Context(), topo)
-		})
-	}
-	if err := refusing(1); err != nil || len(e.queued) != 1 || !strings.Contains(e.queued[0].Note, "is refused") {
-		t.Errorf("after one refusal: %v and %+v", err, e.queued)
-	}
-	if err := refusing(100); !errors.Is(err, errRefused) {
-		t.Errorf("after a steady refusal: %v", err)
-	}
-}
-
 // A server that has stalled is stopped and blamed. If the time runs out before its successor has started, there is no log to read.
 func TestDeadlineAfterAStalledServerWasStopped(t *testing.T) {
 	longtest.Slow(t)

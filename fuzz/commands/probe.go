@@ -3,6 +3,7 @@ package commands
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -83,6 +84,9 @@ func (e *Engine) chooseLayout(ctx context.Context) (*cmdgen.Topology, error) {
 			t = cmdgen.NewTopology(rand.New(rand.NewPCG(seed, 1)), l)
 		}
 		err := e.reuse(ctx, t, nil)
+		if refusal, ok := errors.AsType[queuedRefusal](err); ok && !refusal.again { // a single refusal must not narrow the whole campaign
+			return nil, err
+		}
 		last := i == len(layouts)-1
 		shared := err != nil && (last || !declined(err)) && e.failsOnReference(ctx, t)
 		if shared && last {
