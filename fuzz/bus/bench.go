@@ -95,7 +95,7 @@ func (b *benchRound) bare(ctx context.Context) (float64, error) {
 			if err := ln.prepare(ctx, false); err != nil {
 				return err
 			}
-			if err := ln.meet(ep.Met); err != nil {
+			if _, err := ln.meet(ep.Met); err != nil {
 				return err
 			}
 			if err := ln.bare(ep); err != nil {

@@ -91,14 +91,12 @@ func (ln *lane) sibling() (*lane, error) {
 	return other, err
 }
 
-// errNoHandshake means that freshly started nodes did not complete the handshake with the actors, so no episode can start.
-var errNoHandshake = errors.New("a node does not complete a handshake")
-
 // run runs an episode. The failure is nil if the sides agree and both survive.
 func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (failed *failure, _ error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
+	started := ln.started
 	if err := ln.prepare(ctx, fresh); err != nil {
 		return nil, err
 	}
@@ -108,15 +106,9 @@ func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (failed 
 		s.within, s.quit = replyTimeout, ctx.Done()
 		copy(s.Mark[:], fmt.Sprintf("%0*x", len(busgen.Mark), firstMark+ln.runs))
 	}
-	if err := ln.meet(e.Met); err != nil {
-		if f := ln.health(0, err.Error()); f != nil {
-			return f, nil
-		}
-		if fresh {
-			return nil, fmt.Errorf("%w: %w", errNoHandshake, err)
-		}
-		ln.facts.Add(outcomes.AfterReset, 1)
-		return ln.run(ctx, e, true)
+	if s, err := ln.meet(e.Met); err != nil {
+		wasReset := ln.gaps.resets() && ln.started == started
+		return ln.failedHandshake(ctx, s, err, wasReset)
 	}
 	if ln.drifted(e.Met) {
 		ln.facts.Add(outcomes.AfterReset, 1)

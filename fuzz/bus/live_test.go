@@ -132,7 +132,9 @@ func TestStateThatSurvivesAReset(t *testing.T) {
 	}
 	leaveFlag := func(sides ...*side) {
 		t.Helper()
-		if err := errors.Join(ln.prepare(t.Context(), false), ln.meet(ep.Met), ln.bare(ep)); err != nil {
+		prepared := ln.prepare(t.Context(), false)
+		_, met := ln.meet(ep.Met)
+		if err := errors.Join(prepared, met, ln.bare(ep)); err != nil {
 			t.Fatal(err)
 		}
 		for _, s := range sides {

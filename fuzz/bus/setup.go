@@ -4,13 +4,17 @@ import (
 	"bytes"
 	"context"
 	"crypto/subtle"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/client"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/wire/bus"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // prepare gives both sides a node that knows only itself. If one must be restarted, both are, so that their resets leave the same state.
@@ -99,22 +103,27 @@ func (ln *lane) cleanUp(op int) *failure {
 	return nil
 }
 
-// meet makes the node meet the actors, which complete the handshake and then stay silent.
-func (ln *lane) meet(actors []int) error {
+// meet makes the node meet the actors, which complete the handshake and then stay silent. An error comes with the side that has it.
+// The oracle takes each step first, so it has passed the step at which the target fails.
+func (ln *lane) meet(actors []int) (*side, error) {
 	for _, s := range ln.sides {
 		var cmds [][]string
 		for _, a := range actors {
 			cmds = append(cmds, ln.meetCommand(a))
 		}
-		if _, err := s.pipeline(cmds...); err != nil {
-			return err
+		replies, err := s.pipeline(cmds...)
+		if err != nil {
+			return s, err
+		}
+		if at := slices.IndexFunc(replies, resp.Value.IsError); at >= 0 {
+			return s, fmt.Errorf("CLUSTER MEET: %s", resp.Text(replies[at]))
 		}
 	}
 	for _, a := range actors {
 		pong, greet := busgen.Handshake(a)
 		for _, s := range ln.sides {
-			if err := s.awaitDial(a, 1, dialTime); err != nil {
-				return fmt.Errorf("%s: actor %s: %w", s.name, busgen.ActorNames[a], err)
+			if err := s.awaitDial(a, 1, s.within); err != nil {
+				return s, fmt.Errorf("actor %s: %w", busgen.ActorNames[a], err)
 			}
 			s.queue(&pong)
 			s.queue(&greet)
@@ -125,7 +134,7 @@ func (ln *lane) meet(actors []int) error {
 		for _, s := range ln.sides {
 			l := busgen.Link{Actor: a, Which: busgen.In}
 			if err := s.await(l, 1, false, s.within); err != nil {
-				return fmt.Errorf("%s: actor %s: %w", s.name, busgen.ActorNames[a], err)
+				return s, fmt.Errorf("actor %s: %w", busgen.ActorNames[a], err)
 			}
 			c := s.links[l.Index()]
 			c.got = 0
@@ -133,13 +142,37 @@ func (ln *lane) meet(actors []int) error {
 		}
 	}
 	if ln.gaps.uncounted {
-		return nil
+		return nil, nil
 	}
 	for _, s := range ln.sides {
 		var err error
 		if s.counted, err = s.received(); err != nil {
-			return err
+			return s, err
 		}
 	}
-	return nil
+	return nil, nil
+}
+
+// errNoHandshake means that a new node of the oracle did not complete the handshake with the actors, so no episode can start.
+var errNoHandshake = errors.New("a node does not complete a handshake")
+
+// failedHandshake ends an episode in which a side has not met the actors. A handshake that only the target fails is a difference, and the judge
+// decides whether to repeat it. wasReset says that the nodes have run an earlier episode.
+func (ln *lane) failedHandshake(ctx context.Context, s *side, err error, wasReset bool) (*failure, error) {
+	err = fmt.Errorf("%s: handshake: %w", s.name, err)
+	if f := ln.health(0, err.Error()); f != nil {
+		return f, nil
+	}
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	s.stop() // its state is unknown, so the next episode gets new nodes
+	switch {
+	case s == ln.sides[1]:
+		return &failure{triage.Divergence, difference{about: "handshake", text: err.Error()}, 0}, nil
+	case wasReset: // the oracle has kept some state that the model does not know
+		ln.cut = err.Error()
+		return nil, nil
+	}
+	return nil, fmt.Errorf("%w: %w", errNoHandshake, err)
 }
