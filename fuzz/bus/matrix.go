@@ -94,7 +94,7 @@ func (e *Engine) sendUnsafeMatrix(ctx context.Context, b *batch, failed []string
 // compareUndefined sends two builds the packets beyond which Redis reads, and demands as much as the reference allows.
 func (e *Engine) compareUndefined(ctx context.Context, b *batch, jobs []sheetJob) []result {
 	check, survives := e.checkForUndefined(ctx, jobs)
-	if !survives {
+	if !survives && ctx.Err() == nil { // the end of the time is no failure of the reference
 		return []result{leftOut(outcomes.ReferenceStops, jobs...)}
 	}
 	return e.runSheets(ctx, b, withCheck(jobs, check))
