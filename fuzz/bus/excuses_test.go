@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
@@ -58,6 +59,9 @@ func TestExcuses(t *testing.T) {
 		"fatal-packet": {
 			site: atUndefined, excuse: outcomes.ReferenceStops, episodes: []*busgen.Episode{onePing()}, ofReference: excusetest.Crash, unreached: true,
 		},
+		"stopped":       {site: atUndefined, excuse: outcomes.Stopped, episodes: []*busgen.Episode{onePing()}, unreached: true},
+		"accepted-lack": {site: atSubscribe, excuse: outcomes.AcceptedLack, episodes: []*busgen.Episode{onePing()}, unreached: true},
+		"both-lack":     {site: atSubscribe, excuse: outcomes.ReferenceLacks, episodes: []*busgen.Episode{onePing()}, unreached: true},
 	}, func(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) excusetest.Result {
 		t.Helper()
 		return s.run(t, node, kind, fault)
@@ -143,6 +147,8 @@ type fixedEpisodes struct {
 	episodes []*busgen.Episode
 	// undefined has packets of the matrix, which follow the episodes as they do with --new.
 	undefined []sheetJob
+	// stopped ends the time before those packets.
+	stopped bool
 }
 
 // missingExtensionJob returns the first packet of the matrix that announces an extension and has none.
@@ -176,13 +182,23 @@ func (e fixedEpisodes) Episode(ctx context.Context, _ uint64) (campaign.Stats, [
 			break
 		}
 	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	if e.stopped {
+		stop()
+	}
 	stats, err := sum(ctx, append(results, e.engine.compareUndefined(ctx, b, e.undefined)...))
-	return stats, found, err
+	return excusetest.OutOfTime(stats, found, err)
 }
 
 func (s scene) runCampaign(ctx context.Context, t *testing.T, kind refkind.Kind, reference, target oracle.Driver) excusetest.Result {
 	t.Helper()
-	e, err := Open(ctx, campaign.Env{Oracle: reference, Target: target, OnlyNew: kind == refkind.OtherBuild}, 1)
+	env := campaign.Env{Oracle: reference, Target: target, OnlyNew: kind == refkind.OtherBuild}
+	opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir()}
+	if s.site == atSubscribe {
+		opts.Lacks = excusetest.Lacking(t, &env, feature.PubSub, s.excuse)
+	}
+	e, err := Open(ctx, env, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,12 +206,11 @@ func (s scene) runCampaign(ctx context.Context, t *testing.T, kind refkind.Kind,
 	e.lanes[0].skipsWarmUp = true // no episode has slots
 	// A failure goes to triage without a reduction, each step of which would wait for the crash or the hang.
 	e.references, e.reducers.pools = nil, nil
-	opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir()}
 	opts.Triage = triage.Options{Oracle: reference, Target: target, OnlyNew: kind == refkind.OtherBuild, Times: 1, ReduceBudget: time.Nanosecond}
 	if s.once {
 		opts.Triage.Times = 0
 	}
-	fixed := fixedEpisodes{engine: e, episodes: s.episodes}
+	fixed := fixedEpisodes{engine: e, episodes: s.episodes, stopped: s.excuse == outcomes.Stopped}
 	if s.site == atUndefined {
 		fixed.undefined = []sheetJob{missingExtensionJob(t)}
 	}

@@ -35,6 +35,7 @@ const (
 	atPong                  // the answer to a PING that opens a link
 	atReset                 // CLUSTER RESET HARD on a connection that has sent CLUSTER MEET
 	atUndefined             // a packet that lacks the extension which it announces
+	atSubscribe             // PSUBSCRIBE, with which a lane listens for messages
 )
 
 // faultyNetwork injects faults into the loopback connections to real nodes. It works through the dialer, so that a node keeps the ports that it
@@ -236,7 +237,8 @@ func (c *faultyClient) replace(command []string) [][]string {
 		c.met.Store(true)
 	}
 	isReset := c.met.Load() && slices.Equal(command, []string{"CLUSTER", "RESET", "HARD"})
-	if atSite := site == atMeet && isMeet || site == atReset && isReset; !atSite {
+	isSubscribe := len(command) > 0 && command[0] == "PSUBSCRIBE" && c.node.Name() != "survey"
+	if atSite := site == atMeet && isMeet || site == atReset && isReset || site == atSubscribe && isSubscribe; !atSite {
 		return [][]string{command}
 	}
 	number := fmt.Sprint(c.node.strike())

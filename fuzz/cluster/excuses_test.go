@@ -47,6 +47,9 @@ const (
 	twoDeaths    = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=500\n+0 behead slot=6000\n+0 converge within=15000\n" + lastRound
 	lastRound    = "+0 behead slot=0\n+0 converge within=15000\n"
 	noElection   = "cluster engine=virtual seed=1 nodes=3 masters=3 timeout=500\n"
+	// In these two, n3 is elected by a manual failover, or before its master returns.
+	manualElection = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=500\n+0 failover host=n3\n+0 converge within=15000\n"
+	masterReturns  = "cluster engine=virtual seed=1 nodes=6 masters=3 timeout=500\n+0 kill host=n0\n+5000 start host=n0\n+0 converge within=15000\n"
 )
 
 // faults has a fault of testdata/onvote.c, or staysReplica, by the name of a node.
@@ -76,6 +79,10 @@ type scene struct {
 	// fault comes once in each night.
 	nights  int
 	returns bool
+	// stopped ends the time in the episode after the calm ones, when n0 starts again.
+	stopped bool
+	// lack, if not empty, excuses that the target has no manual failovers. The schedule keeps its events only if the engine may draw those.
+	lack outcome.Outcome
 }
 
 // starved gives up a run that has not ended with a failure of a process.
@@ -109,6 +116,9 @@ var scenes = map[string]scene{
 	"after-open-bug":  {schedule: twoElections, target: faults{"n4": "old-crash"}, accepts: true, nights: 1},
 	"one-night":       {once: true, nights: 2},
 	"each-night":      {once: true, nights: 2, returns: true},
+	"stopped":         {schedule: masterReturns, calm: 1, stopped: true},
+	"accepted-lack":   {schedule: manualElection, drawn: true, lack: outcome.AcceptedLack},
+	"both-lack":       {schedule: manualElection, drawn: true, lack: outcome.ReferenceLacks},
 }
 
 func TestExcuses(t *testing.T) {
@@ -204,6 +214,25 @@ func (r *redis) runWithOneFault(ctx context.Context, s *sim.Schedule, side live.
 	}), opts)
 }
 
+// runUntilRestart is [live.Run] with a fault of n3, in a context that ends at the first restart of a node.
+func (r *redis) runUntilRestart(ctx context.Context, s *sim.Schedule, side live.Side, opts live.Options, fault string) (*record.Run, error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	side = r.with(side, func(node string) string { return faults{"n3": fault}[node] })
+	side.New.Driver = fuzztest.Wrapping(side.New.Driver, func(n oracle.Node) oracle.Node { return stopsAtRestart{n, stop} })
+	return live.Run(ctx, s, side, opts)
+}
+
+type stopsAtRestart struct {
+	oracle.Node
+	stop context.CancelFunc
+}
+
+func (n stopsAtRestart) Restart(context.Context) error {
+	n.stop()
+	return context.Canceled
+}
+
 // faultIn returns the fault of a cell in the target's nth run. The value that a fault changes is the time to recover.
 func faultIn(fault excusetest.Fault, n int32) string {
 	switch {
@@ -260,8 +289,17 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 	must(err)
 	env.Baseline.Bind(r.Identity(), "strict")
 
-	e, err := New(t.Context(), env, Options{Plan: plan.Options{Shards: 3, Replicas: 1, Faults: plan.All}, Schedule: schedule})
+	opts := campaign.Options{Seed: 1, Execs: s.calm + 1, Dir: t.TempDir(), Serial: true}
+	saved := *schedule
+	if s.lack != "" {
+		opts.Lacks = excusetest.Lacking(t, &env, feature.Failover, s.lack)
+		saved.Events = nil // New refuses an event that the target lacks
+	}
+	e, err := New(t.Context(), env, Options{Plan: plan.Options{Shards: 3, Replicas: 1, Faults: plan.All}, Schedule: &saved})
 	must(err)
+	if s.lack != "" && !e.opts.Plan.Faults.Has(plan.Failover) {
+		schedule.Events = nil
+	}
 	if !e.means.Virtual {
 		t.Fatalf("no virtual time: %q", e.LeftOut)
 	}
@@ -279,7 +317,12 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 			next = schedule
 		}
 		isCalm := s.calm > 0 && counted.episodes.Load() <= s.calm
+		isCutOff := s.stopped && !isCalm && counted.running.Load() // the reruns of triage have time
 		switch {
+		case isCutOff && side.Reference:
+			run, err = r.runUntilRestart(ctx, next, side, opts, "")
+		case isCutOff:
+			run, err = r.runUntilRestart(ctx, next, side, opts, faultIn(fault, 1))
 		case side.Reference:
 			run, err = r.run(ctx, next, side, opts, s.reference)
 		case s.first != nil && runs.Add(1) == 1:
@@ -301,7 +344,6 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 		return run, err
 	}
 
-	opts := campaign.Options{Seed: 1, Execs: s.calm + 1, Dir: t.TempDir(), Serial: true}
 	opts.Triage = triage.Options{
 		Oracle: env.Oracle, Target: env.Target, OnlyNew: env.OnlyNew, Bugs: env.Bugs, Baseline: env.Baseline, ReduceBudget: time.Nanosecond,
 	}
@@ -319,10 +361,13 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 type churning struct {
 	*Engine
 	episodes atomic.Uint64
+	running  atomic.Bool
 }
 
 func (e *churning) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
 	const churn = 3
 	e.episodes.Add(1)
-	return e.Engine.Episode(ctx, churn)
+	e.running.Store(true)
+	defer e.running.Store(false)
+	return excusetest.OutOfTime(e.Engine.Episode(ctx, churn))
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
@@ -25,11 +27,17 @@ type scene struct {
 	fixed    bool
 	// once limits the fault to the first time that a server gets the command.
 	once bool
+	// stop is the window at which the time ends.
+	stop int
+	// lack, if not empty, excuses that the target has no scripts. The stream is then longer, and every script is the site.
+	lack outcome.Outcome
 }
 
 const (
 	sceneSeed    = 1
 	sceneWindows = 3
+	// windowsWithScripts is long enough for a stream to have a script, unless the target lacks those.
+	windowsWithScripts = 60
 )
 
 var scenes = map[string]scene{
@@ -43,6 +51,9 @@ var scenes = map[string]scene{
 	"before-fixed":     {site: 1, oldCrash: 2, fixed: true},
 	"after-fixed":      {site: 3, oldCrash: 2, fixed: true},
 	"once":             {site: 3, once: true},
+	"before-stop":      {site: 1, stop: 2},
+	"accepted-lack":    {lack: outcome.AcceptedLack},
+	"both-lack":        {lack: outcome.ReferenceLacks},
 }
 
 func TestExcuses(t *testing.T) {
@@ -62,12 +73,15 @@ func sceneStream(t *testing.T) map[int]string {
 	return lines
 }
 
-// build returns the scripts of a build's servers.
-func (s scene) build(stream map[int]string, fault excusetest.Fault, hasOldCrash bool) func() ratetest.Script {
+// build returns the scripts of a build's servers. They call stop to end the time.
+func (s scene) build(stream map[int]string, fault excusetest.Fault, hasOldCrash bool, stop func()) func() ratetest.Script {
 	var replies atomic.Int64
 	var struck atomic.Bool
 	script := func(line string) string {
-		fault, isSite := fault, line == stream[s.site]
+		if line == stream[s.stop] {
+			stop()
+		}
+		fault, isSite := fault, line == stream[s.site] || s.lack != "" && strings.HasPrefix(line, "EVAL")
 		if isSite && s.once && struck.Swap(true) {
 			fault = ""
 		}
@@ -91,22 +105,35 @@ func (s scene) build(stream map[int]string, fault excusetest.Fault, hasOldCrash 
 }
 
 // ofSceneSeed sends the stream of a scene in every episode.
-type ofSceneSeed struct{ campaign.Engine }
+type ofSceneSeed struct {
+	campaign.Engine
+	// stop ends the time of the running episode. It is nil before the first.
+	stop context.CancelFunc
+}
 
-func (e ofSceneSeed) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
-	return e.Engine.Episode(ctx, sceneSeed)
+func (e *ofSceneSeed) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
+	ctx, e.stop = context.WithCancel(ctx)
+	defer e.stop()
+	return excusetest.OutOfTime(e.Engine.Episode(ctx, sceneSeed))
 }
 
 func runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) (r excusetest.Result) {
 	t.Helper()
 	stream := sceneStream(t)
-	reference, target := s.build(stream, "", true), s.build(stream, fault, !s.fixed)
+	var seeded ofSceneSeed
+	reference, target := s.build(stream, "", true, func() {}), s.build(stream, fault, !s.fixed, func() { seeded.stop() })
 	ratetest.OnScriptedServers(t, reference, target, func(ctx context.Context, t *testing.T, sides ratetest.Sides) {
 		e := inMemoryEngine(t, sides)
 		e.opts.Commands = sceneWindows
 		opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir(), Serial: true, Target: oracle.Identity{How: oracle.Bundled}}
 		opts.Triage = triage.Options{Oracle: sides.Reference, Target: sides.Target, OnlyNew: kind == refkind.OtherBuild, Parallel: 1}
-		sum, err := campaign.Run(ctx, ofSceneSeed{e}, opts)
+		if s.lack != "" {
+			env := campaign.Env{OnlyNew: opts.Triage.OnlyNew}
+			opts.Lacks = excusetest.Lacking(t, &env, feature.Scripts, s.lack)
+			e.target.Lacks, e.opts.Commands = env.Server.Lacks|e.bed.server.Lacks, windowsWithScripts
+		}
+		seeded.Engine = e
+		sum, err := campaign.Run(ctx, &seeded, opts)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -47,7 +47,7 @@ func TestJudgeRulesOnARefusedSetUp(t *testing.T) {
 			e := unprobedEngine(t, Options{Oracle: d, Target: target, OnlyNew: true, Commands: 500, ShrinkBudget: -1})
 			opts := campaign.Options{Seed: 1, Execs: 2, Dir: t.TempDir(), Serial: true}
 			opts.Triage = triage.Options{Oracle: d, Target: target, OnlyNew: true, ReduceBudget: time.Nanosecond}
-			sum, err := campaign.Run(t.Context(), ofSceneSeed{e}, opts)
+			sum, err := campaign.Run(t.Context(), &ofSceneSeed{Engine: e}, opts)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -81,3 +81,15 @@ func TestEveryExcuseHasARowForEachKindOfReference(t *testing.T) {
 		}
 	}
 }
+
+// A campaign counts these outcomes in the same way for every fuzzer, so no engine is without them merely because no scene has shown them.
+func TestEveryFuzzerHasRowsForLacksAndStops(t *testing.T) {
+	rows := Rows()
+	for _, engine := range []Engine{Swarm, Cluster, Commands, Bus} {
+		for _, excuse := range []outcome.Outcome{outcome.AcceptedLack, outcome.ReferenceLacks, outcome.Stopped} {
+			if !slices.ContainsFunc(rows, func(r Row) bool { return r.Engine == engine && r.Excuse == excuse }) {
+				t.Errorf("%s %s has no line: give its cells, or never", engine, excuse)
+			}
+		}
+	}
+}

@@ -24,7 +24,7 @@ func misses(b *bytes.Buffer) error {
 		},
 		{
 			"In `fuzz cluster`", "The test gives each fault to a replica of Redis in its election. A wrong value is the time to recover, after a lost " +
-				"election, and an error is a refusal of all writes. The load of the machine is simulated. Lost replies and expiry times are not tested.",
+				"election, and an error is a refusal of all writes. The load of the machine and the end of the time are simulated. Lost replies and expiry times are not tested.",
 			[]excusetest.Engine{excusetest.Cluster},
 		},
 		{"In `fuzz commands`", "Lost expiry times are not tested.", []excusetest.Engine{excusetest.Commands}},

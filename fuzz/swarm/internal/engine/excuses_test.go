@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -9,12 +10,16 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
@@ -44,6 +49,10 @@ type scene struct {
 	adjust   func(*Engine)
 	// unreducedNights, if not zero, is the number of campaigns with --bugs. Their episodes are generated, and they have no time to reduce.
 	unreducedNights int
+	// late ends the campaign's time as soon as the episode has run, before its trials.
+	late bool
+	// lacksScripts gives the target that lack, which a baseline accepts. The episodes are then generated.
+	lacksScripts bool
 	// kind is set from the row.
 	kind refkind.Kind
 }
@@ -51,6 +60,8 @@ type scene struct {
 const (
 	limit = "CONFIG SET maxmemory-clients 1000000000"
 	echo  = "ECHO x"
+	// episodesWithScripts is enough for a campaign to send EVAL, unless the target lacks scripts.
+	episodesWithScripts = 20
 )
 
 var (
@@ -166,15 +177,36 @@ var scenes = map[string]scene{
 	"waived": {
 		before: []string{echo}, reference: patches{"ECHO": always(diverges + "+x")}, target: patches{"ECHO": always(diverges + "+x")},
 	},
-	"sighted":     {onceIn: 1000, adjust: func(e *Engine) { e.opts.Trace = e.opts.Trace.InRealTime() }},
-	"long":        {site: "SET", bugs: true, unreducedNights: 1},
-	"long-twice":  {site: "SET", bugs: true, unreducedNights: 2},
-	"new-command": {adjust: func(e *Engine) { e.gains.features = []string{"STRLEN"} }},
+	"sighted":       {onceIn: 1000, adjust: func(e *Engine) { e.opts.Trace = e.opts.Trace.InRealTime() }},
+	"long":          {site: "SET", bugs: true, unreducedNights: 1},
+	"long-twice":    {site: "SET", bugs: true, unreducedNights: 2},
+	"new-command":   {adjust: func(e *Engine) { e.gains.features = []string{"STRLEN"} }},
+	"accepted-lack": {site: "EVAL", lacksScripts: true},
+	"untried":       {late: true},
 }
 
 func TestExcuses(t *testing.T) {
 	t.Parallel()
-	excusetest.Cross(t, excusetest.Swarm, scenes, runScene)
+	excusetest.Cross(t, excusetest.Swarm, scenes, func(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) (r excusetest.Result) {
+		t.Helper()
+		if !s.late {
+			return runScene(t, s, kind, fault)
+		}
+		synctest.Test(t, func(t *testing.T) { r = runScene(t, s, kind, fault) })
+		return r
+	})
+}
+
+// lateBuild returns the result of each run only when the campaign has no time left. It needs a bubble of package synctest.
+type lateBuild struct{ runner }
+
+func (b lateBuild) Run(ctx context.Context, t *trace.Trace, o drive.Options) (*drive.Result, error) {
+	res, err := b.runner.Run(ctx, t, o)
+	if overtime := campaign.Overtime(ctx); overtime.Err() == nil {
+		<-overtime.Done()
+		synctest.Wait() // the time for trials ends at the same instant
+	}
+	return res, err
 }
 
 // build returns a store with further commands, and a fault at the site once due says so.
@@ -267,9 +299,22 @@ func (s scene) campaign(t *testing.T, dir string, further patches, fault excuset
 	if s.adjust != nil {
 		s.adjust(e)
 	}
+	if s.late && s.kind == refkind.OtherBuild { // the reference runs last
+		e.reference = lateBuild{e.reference}
+	} else if s.late {
+		e.target = lateBuild{e.target}
+	}
 	sum := runCampaign(t, e, false, func(o *campaign.Options) {
+		if s.late {
+			o.Duration = time.Minute
+		}
 		if o.Execs = uint64(s.vain) + 1; s.unreducedNights > 0 {
 			e.opts.Trace, o.Execs, o.Triage.ReduceBudget = nil, 3, time.Nanosecond
+		}
+		if s.lacksScripts {
+			o.Lacks = excusetest.Lacking(t, &e.env, feature.Scripts, outcome.AcceptedLack)
+			e.opts.Target.Lacks, e.opts.Trace, o.Execs = e.env.Server.Lacks, nil, episodesWithScripts
+			e.menu = draw.NewMenu(draw.Offer{Target: e.opts.Target, Shapes: trace.Shapes, Clocks: draw.OnlyVirtual, Seeded: true, Compared: true})
 		}
 	})
 	if err := e.env.Bugs.Reported(); err != nil {

@@ -1,0 +1,48 @@
+package excusetest
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// This file has what the scenes of all fuzzers share.
+
+// Lacking notes in env that the target lacks a feature, as the probe does, and returns the lacks for the campaign's options. With
+// [outcome.AcceptedLack] a baseline accepts that lack. With [outcome.ReferenceLacks] the reference has it too, which only the probe of two
+// builds finds out.
+func Lacking(t *testing.T, env *campaign.Env, missing feature.Set, excuse outcome.Outcome) []campaign.Lack {
+	t.Helper()
+	env.Server.Lacks |= missing
+	if excuse == outcome.ReferenceLacks && env.OnlyNew {
+		env.SetReference(feature.Server{Lacks: missing})
+	}
+	accepting := *env
+	if excuse == outcome.AcceptedLack {
+		path := filepath.Join(t.TempDir(), "baseline.txt")
+		setuptest.Write(t, path, "ok | "+env.Lacking(missing)[0].Cause+" | the scene takes it away\n")
+		var err error
+		if accepting.Baseline, err = baseline.Load([]string{path}, false); err != nil {
+			t.Fatal(err)
+		}
+		accepting.Baseline.Bind(oracle.Identity{}, "strict")
+	}
+	return accepting.Lacking(missing)
+}
+
+// OutOfTime passes on the result of an episode whose context a scene may have canceled. That stands for the end of the campaign's time, which
+// no test can place at a given step, so it is no error.
+func OutOfTime[Candidate any](stats campaign.Stats, found []Candidate, err error) (campaign.Stats, []Candidate, error) {
+	if errors.Is(err, context.Canceled) {
+		err = nil
+	}
+	return stats, found, err
+}
