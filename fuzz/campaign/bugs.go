@@ -109,10 +109,10 @@ func (r *runner) stillOpen() string {
 	return text + strings.Join(names, ", ") + "; use a longer --max-time"
 }
 
-// reproduced returns the page of the bug that the target has shown just before the campaign replayed its input, unless a finding already fails
-// the campaign. The episodes need not report that bug, because the reference may have it too, which inherited reports, or it may be too rare to
+// reproduced returns the page of the bug that the target has shown just before the campaign replayed its input, and its outcome, unless a
+// finding already fails the campaign. The episodes need not report that bug, because the reference may have it too, or it may be too rare to
 // confirm. Only the user can excuse it, with --new or a baseline.
-func (r *runner) reproduced(findings []*triage.Group) (p *bugpage.Page, inherited bool) {
+func (r *runner) reproduced(findings []*triage.Group) (*bugpage.Page, outcome.Outcome) {
 	b, policy := r.opts.Triage.Bugs.Reproduced(), r.policy()
 	showsBug := func(g *triage.Group) bool { return g.Signature == b.Signature || g.Signature.Matches(b.Signature) }
 	decides := func(g *triage.Group) bool {
@@ -121,17 +121,20 @@ func (r *runner) reproduced(findings []*triage.Group) (p *bugpage.Page, inherite
 		return policy.Exit(o) == outcome.ExitDifferent || isAccepted || r.referenceKind() == refkind.OtherBuild && o.IsInherited()
 	}
 	if b == nil || slices.ContainsFunc(findings, decides) {
-		return nil, false
+		return nil, ""
 	}
-	p = b.Described()
+	p := b.Described()
 	p.ID, p.Status = "replayed", string(tracker.New)
-	return p, slices.ContainsFunc(findings, func(g *triage.Group) bool { return g.Outcome().IsInherited() && showsBug(g) })
+	if at := slices.IndexFunc(findings, func(g *triage.Group) bool { return g.Outcome().IsInherited() && showsBug(g) }); at >= 0 {
+		return p, findings[at].Outcome()
+	}
+	return p, outcome.Different
 }
 
 // outcomeOf returns the outcome of one of the [Summary.replayedFailures].
 func (s *Summary) outcomeOf(p *bugpage.Page) outcome.Outcome {
-	if p == s.reproduced && s.reproducedOnBoth {
-		return outcome.InheritedUnsafe
+	if p == s.reproduced {
+		return s.reproducedAs
 	}
 	return outcome.Different
 }

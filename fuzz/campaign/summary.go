@@ -75,9 +75,9 @@ type Summary struct {
 	Policy   outcome.Policy `json:"policy"`
 	ExitCode int            `json:"exit_code"`
 
-	// reproduced and reproducedOnBoth are the results of [runner.reproduced].
-	reproduced       *bugpage.Page
-	reproducedOnBoth bool
+	// reproduced and reproducedAs are the results of [runner.reproduced].
+	reproduced   *bugpage.Page
+	reproducedAs outcome.Outcome
 }
 
 // Partial is the work of episodes that the end of the campaign cut off.
@@ -132,7 +132,7 @@ func (r *runner) summary(interrupted bool) *Summary {
 	if !r.opts.NoSummary {
 		s.Bugs = r.opts.Triage.Bugs.News()
 	}
-	s.reproduced, s.reproducedOnBoth = r.reproduced(s.Findings)
+	s.reproduced, s.reproducedAs = r.reproduced(s.Findings)
 	s.Outcomes, s.Policy = s.count(), r.policy()
 	s.ExitCode = outcome.ExitCode(s.ending())
 	return s
