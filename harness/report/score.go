@@ -149,8 +149,11 @@ func (p *pageData) ProfileHeading() string { return profileHeading(p.Summary) }
 // otherRow names the row for cases without a profile. A stopped run knows no profile for the cases that it did not start.
 const otherRow = "other"
 
-// scoreRows has a row for each profile. Every case of the run is in exactly one row.
+// scoreRows has a row for each profile, and every case of the run is in exactly one row. A run without profiles has no rows.
 func scoreRows(s *evidence.Summary) (rows []scoreView) {
+	if len(s.Profiles) == 0 {
+		return nil
+	}
 	for _, p := range s.Profiles {
 		row := scoreView{tally{Name: p.Profile}, next(s, p)}
 		for i := range s.Cases {
