@@ -196,7 +196,7 @@ func (s scene) runCampaign(ctx context.Context, t *testing.T, kind refkind.Kind,
 	env := campaign.Env{Oracle: reference, Target: target, OnlyNew: kind == refkind.OtherBuild}
 	opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir()}
 	if s.site == atSubscribe {
-		opts.Lacks = excusetest.Lacking(t, &env, feature.PubSub, s.excuse)
+		opts.Lacks = excusetest.Lacking(t, &env, kind, feature.PubSub, s.excuse)
 	}
 	e, err := Open(ctx, env, 1)
 	if err != nil {

@@ -292,7 +292,7 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 	opts := campaign.Options{Seed: 1, Execs: s.calm + 1, Dir: t.TempDir(), Serial: true}
 	saved := *schedule
 	if s.lack != "" {
-		opts.Lacks = excusetest.Lacking(t, &env, feature.Failover, s.lack)
+		opts.Lacks = excusetest.Lacking(t, &env, kind, feature.Failover, s.lack)
 		saved.Events = nil // New refuses an event that the target lacks
 	}
 	e, err := New(t.Context(), env, Options{Plan: plan.Options{Shards: 3, Replicas: 1, Faults: plan.All}, Schedule: &saved})
@@ -326,7 +326,7 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 		case side.Reference:
 			run, err = r.run(ctx, next, side, opts, s.reference)
 		case s.first != nil && runs.Add(1) == 1:
-			all := faults{"n3": string(fault)}
+			all := faults{"n3": faultIn(fault, 1)}
 			maps.Copy(all, s.first)
 			run, err = r.run(ctx, next, side, opts, all)
 		case s.once && fault != "" && len(next.Events) > 0 && runs.Add(1) == 1:

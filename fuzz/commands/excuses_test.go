@@ -129,7 +129,7 @@ func runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) 
 		opts.Triage = triage.Options{Oracle: sides.Reference, Target: sides.Target, OnlyNew: kind == refkind.OtherBuild, Parallel: 1}
 		if s.lack != "" {
 			env := campaign.Env{OnlyNew: opts.Triage.OnlyNew}
-			opts.Lacks = excusetest.Lacking(t, &env, feature.Scripts, s.lack)
+			opts.Lacks = excusetest.Lacking(t, &env, kind, feature.Scripts, s.lack)
 			e.target.Lacks, e.opts.Commands = env.Server.Lacks|e.bed.server.Lacks, windowsWithScripts
 		}
 		seeded.Engine = e

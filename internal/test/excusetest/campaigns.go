@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -19,10 +20,10 @@ import (
 // Lacking notes in env that the target lacks a feature, as the probe does, and returns the lacks for the campaign's options. With
 // [outcome.AcceptedLack] a baseline accepts that lack. With [outcome.ReferenceLacks] the reference has it too, which only the probe of two
 // builds finds out.
-func Lacking(t *testing.T, env *campaign.Env, missing feature.Set, excuse outcome.Outcome) []campaign.Lack {
+func Lacking(t *testing.T, env *campaign.Env, kind refkind.Kind, missing feature.Set, excuse outcome.Outcome) []campaign.Lack {
 	t.Helper()
 	env.Server.Lacks |= missing
-	if excuse == outcome.ReferenceLacks && env.OnlyNew {
+	if excuse == outcome.ReferenceLacks && kind == refkind.OtherBuild {
 		env.SetReference(feature.Server{Lacks: missing})
 	}
 	accepting := *env

@@ -312,7 +312,7 @@ func (s scene) campaign(t *testing.T, dir string, further patches, fault excuset
 			e.opts.Trace, o.Execs, o.Triage.ReduceBudget = nil, 3, time.Nanosecond
 		}
 		if s.lacksScripts {
-			o.Lacks = excusetest.Lacking(t, &e.env, feature.Scripts, outcome.AcceptedLack)
+			o.Lacks = excusetest.Lacking(t, &e.env, s.kind, feature.Scripts, outcome.AcceptedLack)
 			e.opts.Target.Lacks, e.opts.Trace, o.Execs = e.env.Server.Lacks, nil, episodesWithScripts
 			e.menu = draw.NewMenu(draw.Offer{Target: e.opts.Target, Shapes: trace.Shapes, Clocks: draw.OnlyVirtual, Seeded: true, Compared: true})
 		}
