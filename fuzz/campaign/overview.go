@@ -45,6 +45,9 @@ func (s *Summary) overview() *overview.Campaign {
 	for _, share := range s.Shares {
 		spent := (time.Duration(share.TookMS) * time.Millisecond).Round(time.Second)
 		work := fmt.Sprintf("%s in %s", plural.Of(share.Episodes, "episode"), spent)
+		if share.Episodes == 0 { // it may still have sent inputs
+			work = fmt.Sprintf("no complete episode in %s", spent)
+		}
 		o.Fuzzers = append(o.Fuzzers, overview.Fuzzer{Name: share.Engine, Work: cmp.Or(share.LeftOut, work)})
 	}
 	for _, c := range s.Coverage {
@@ -79,7 +82,7 @@ func (s *Summary) leftOut() (lines []string) {
 		}
 	}
 	if s.Bugs != nil && s.Bugs.Unreduced > 0 {
-		lines = append(lines, fmt.Sprintf("bugs that are not reduced yet: %d; the next campaign reduces and announces them", s.Bugs.Unreduced))
+		lines = append(lines, fmt.Sprintf("further bugs, which are not reduced yet: %d; the next campaign reduces and announces them", s.Bugs.Unreduced))
 	}
 	if s.Bugs != nil && s.Bugs.Unreadable > 0 {
 		lines = append(lines, fmt.Sprintf("files of bugs that cannot be read: %d; %s lists them", s.Bugs.Unreadable, s.Bugs.Index))

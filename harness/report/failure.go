@@ -51,6 +51,9 @@ func (f *finding) stepped() string {
 	if step != nil {
 		text += optional("phase", phase.Title) + firstLines("after", packetBefore(c, step))
 		text += labeledLines("step", strings.Split(step.Text, "\n"))
+		if failedAfterItsAnswer(step) {
+			text += labeled("when", "after the right answer to this command, perhaps in a query with which slotdiff checks the invariants")
+		}
 	}
 	text += labeledLines("repro", f.crashSteps())
 	if len(f.hits) > 0 && f.hits[0].Follows {
@@ -75,6 +78,22 @@ func (f *finding) stepped() string {
 	return text
 }
 
+// failedAfterItsAnswer reports whether the target has answered a command correctly, and has then crashed or hung. The command need not be to
+// blame, because slotdiff sends queries of its own after each step.
+func failedAfterItsAnswer(step *evidence.StepEntry) bool {
+	got := step.Target
+	if got == nil || !sendsCommand.MatchString(step.Text) || !strings.HasPrefix(got.Fault, "crash") && !strings.HasPrefix(got.Fault, "hang") {
+		return false
+	}
+	return len(got.Lines) > 0 && slices.Equal(got.Lines, step.Want)
+}
+
+// isIntermittent reports whether some retries of the finding's first case have passed.
+func (f *finding) isIntermittent() bool {
+	failed, all, _ := strings.Cut(f.first.Again, " of ")
+	return failed != all
+}
+
 // packetBefore returns the packet that has caused a server's failure, if the failure was noticed only in a later step that just waits. It is empty
 // otherwise.
 func packetBefore(c *evidence.CaseEntry, step *evidence.StepEntry) string {
@@ -97,9 +116,10 @@ func packetBefore(c *evidence.CaseEntry, step *evidence.StepEntry) string {
 }
 
 var (
-	sendsPacket = lazyre.New(`^\w+ (send|reply) [A-Z0-9]`)
-	sendsInput  = lazyre.New(`^\S+ (send |reply |[A-Z])`)
-	sendsRow    = lazyre.New(`^(\[[^]]*\] )*\S+ row `)
+	sendsPacket  = lazyre.New(`^\w+ (send|reply) [A-Z0-9]`)
+	sendsInput   = lazyre.New(`^\S+ (send |reply |[A-Z])`)
+	sendsCommand = lazyre.New(`^\S+ [A-Z]`)
+	sendsRow     = lazyre.New(`^(\[[^]]*\] )*\S+ row `)
 )
 
 // cellLegend explains the labels in the answer to a row of the matrix. It is empty for any other step, and for a row that has no such answer.

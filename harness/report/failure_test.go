@@ -1,6 +1,8 @@
 package report
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -18,5 +20,31 @@ func TestLabelOfACrash(t *testing.T) {
 		c := &evidence.CaseEntry{Case: "x", Profile: name, Verdict: verdict.Fail, Phases: []evidence.Phase{{Bad: []evidence.StepEntry{crash}}}}
 		contains(t, Failure(c), "want ("+label+")")
 		contains(t, evidence.DiffText(c), "--- "+label)
+	}
+}
+
+func TestACrashAfterTheRightAnswerIsNotBlamedOnTheCommand(t *testing.T) {
+	for answer, isAfter := range map[string]bool{"+OK": true, "closed": false} {
+		crash := evidence.StepEntry{
+			Line: 3, Text: "a SET k v", Verdict: verdict.Fail, Want: []string{"+OK"},
+			Target: &evidence.AnswerEntry{Lines: []string{answer}, Fault: "crash of a"},
+		}
+		text := Failure(&evidence.CaseEntry{Case: "x", Verdict: verdict.Fail, Phases: []evidence.Phase{{Bad: []evidence.StepEntry{crash}}}})
+		if strings.Contains(text, "after the right answer") != isAfter {
+			t.Errorf("with the answer %s:\n%s", answer, text)
+		}
+	}
+}
+
+func TestAnIntermittentFailureIsReplayedManyTimes(t *testing.T) {
+	for retries, isIntermittent := range map[string]bool{"1 of 3": true, "3 of 3": false, "": false} {
+		s := sample()
+		for i := range s.Cases {
+			s.Cases[i].Again = retries
+		}
+		s.Cases = slices.DeleteFunc(s.Cases, func(c evidence.CaseEntry) bool { return c.Verdict != verdict.Fail })
+		if text := printed(t, Text, Options{}, s); strings.Contains(text, "--times 20") != isIntermittent {
+			t.Errorf("if %q retries fail:\n%s", retries, text)
+		}
 	}
 }

@@ -229,6 +229,7 @@ func TestManyFailures(t *testing.T) {
 	if n := strings.Count(got, "  redirect/fail000, line "); n != maxLines || !strings.Contains(got, "\n5 more in the report: 5 data\n") {
 		t.Errorf("%d causes shown:\n%s", n, got[strings.Index(got, "severity"):])
 	}
+	contains(t, got, "\na case with several causes counts in each of their rows\n")
 	_, end, _ := strings.Cut(printed(t, Text, Options{Live: true, Width: 80, Height: 24}, s), "severity")
 	if n := strings.Count(end, "\n"); n >= 24 {
 		t.Errorf("the end takes %d lines of 24:\n%s", n, end)
@@ -379,6 +380,9 @@ func TestProgressCountsPendingCases(t *testing.T) {
 	term.Done(evidence.CaseEntry{Case: "a", Mode: "strict", Verdict: verdict.Pass})
 	term.Done(evidence.CaseEntry{Case: "b", Mode: "strict", Verdict: verdict.Fail})
 	want("2/10 done, 0 running, 0s, 1 changed")
+	term.Count(8)
+	term.Running("bus/x", "strict")
+	want("10/10 done, 1 running again, 0s, 1 changed")
 }
 
 func TestATerminalCountsInOneVocabulary(t *testing.T) {

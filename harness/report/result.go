@@ -228,6 +228,7 @@ func nextSteps(s *evidence.Summary, list []finding, dir string) (steps []string)
 	add(s.Bugs.Headline != "" && failingBugs(s) != nil, "fix or report each new bug; its folder has a page for that. Later campaigns count it as open, and pass")
 	add(some(func(f *finding) bool { return f.fatal && f.answeredLater() }),
 		"the server answered after it seemed to hang. If it is only slow, raise the timeouts, for example with --slowdown 5")
+	add(some((*finding).isIntermittent) && !unclear, "a failure showed in only some of its retries, so replay it with --times 20")
 	add(differs && takesBaseline, "fix what has changed. If it is intended, repeat this command with --baseline FILE --update-baseline, and review FILE")
 	add(some(func(f *finding) bool { return f.evidence != "" }),
 		"slotdiff doctor shows what needs each missing feature. To accept that it is missing, add --baseline FILE --update-baseline")

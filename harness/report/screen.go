@@ -81,10 +81,17 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 	b.WriteString("\n" + row("", "severity", unit, "cause", "first in"))
 	for i := range shown {
 		f := &shown[i]
-		b.WriteString(row(f.class, f.rank(), f.count, visible(f.titled(f.withoutCommonStart(f.summary()))), visible(f.at())))
+		what := f.titled(f.withoutCommonStart(f.summary()))
+		if f.ofCampaign && f.first.Bug != nil && f.first.Bug.Row != "" {
+			what = "documented: " + what
+		}
+		b.WriteString(row(f.class, f.rank(), f.count, visible(what), visible(f.at())))
 	}
 	if rest := list[len(shown):]; len(rest) > 0 {
 		fmt.Fprintf(b, "%d more in the report: %s\n", len(rest), byRank(rest))
+	}
+	if shareACase(shown) && !opts.Live {
+		b.WriteString("a case with several causes counts in each of their rows\n")
 	}
 	if text := notRunText(s, all); text != "" {
 		b.WriteString(ansi.Truncate(text, width, "…") + "\n")
@@ -95,6 +102,20 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 		}
 		fmt.Fprintf(b, "replay the first: %s\n", shown[0].first.ReplayCmd)
 	}
+}
+
+// shareACase reports whether one case shows several of the findings.
+func shareACase(list []finding) bool {
+	shownBy := map[*evidence.CaseEntry]int{}
+	for i, f := range list {
+		for _, h := range f.hits {
+			if other, ok := shownBy[h.In]; ok && other != i {
+				return true
+			}
+			shownBy[h.In] = i
+		}
+	}
+	return false
 }
 
 // exampleLines is the height of [finding.example].
@@ -143,7 +164,11 @@ func (f *finding) summary() string {
 	case f.fatal || f.class == verdict.OracleFault:
 		at := strings.TrimPrefix(f.causes[0], key.Kind+" ")
 		if _, step := f.step(); step != nil && step.Line > 0 {
-			at += ", at " + firstLine(step.Text)
+			when := ", at "
+			if failedAfterItsAnswer(step) {
+				when = ", after the answer to "
+			}
+			at += when + firstLine(step.Text)
 		}
 		return at
 	case f.notRun || !grouped:

@@ -385,7 +385,11 @@ func (t *terminal) progress() string {
 	if t.total > 0 {
 		parts[0] = fmt.Sprintf("%d/%d done", t.done, t.total)
 	}
-	parts = append(parts, fmt.Sprintf("%d running", len(t.running)))
+	running := fmt.Sprintf("%d running", len(t.running))
+	if t.done == t.total && len(t.running) > 0 && t.total > 0 { // only reruns are left
+		running += " again"
+	}
+	parts = append(parts, running)
 	other := t.otherWork()
 	parts = append(parts, other...)
 	if t.total > 0 {
