@@ -77,7 +77,7 @@ Without a pattern, everything is tried.`)
 	return cmd
 }
 
-// command returns a command with the flags that every kind of calibration has.
+// command returns a command of calibrate, with the flags that all its commands share, such as --list and --shard.
 func (c *calibration) command(use, short, example, long string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: use, Short: short, Long: long, Example: example,

@@ -76,7 +76,7 @@ func (c *redisCoverage) run(cmd *cobra.Command, patterns []string) error {
 	}
 	var outcome error
 	if !c.reportOnly {
-		// Differences do not make the counters wrong; a run that did not finish does.
+		// The coverage counters are valid even if the run has found differences, but not if it did not finish.
 		if outcome = c.runCases(cmd, dir, patterns); exit.Code(outcome) == verdict.ExitUsage || exit.IsOfRerun(outcome) {
 			return outcome
 		}

@@ -15,7 +15,7 @@ const maxInput = 256 << 20
 // spareMemory is added to twice the size of the input to give the soft limit of the heap.
 const spareMemory = 56 << 20
 
-// input is what decode or import reads. A capture is read several times, and never held in memory.
+// input is what decode or import reads. A packet capture is read several times, and never held in memory.
 type input struct {
 	*io.SectionReader
 	file *os.File // nil for an input in memory
@@ -70,7 +70,7 @@ func sized(name string, f *os.File, size int64) (input, error) {
 		f.Close()
 		return input{}, fmt.Errorf("%s is larger than the limit of %d MiB", name, maxInput>>20)
 	}
-	if os.Getenv("GOMEMLIMIT") == "" { // or the collector would let the heap grow to five times what is in use
+	if os.Getenv("GOMEMLIMIT") == "" { // otherwise the collector would let the heap grow to five times what is in use
 		debug.SetMemoryLimit(2*size + spareMemory)
 	}
 	return input{io.NewSectionReader(f, 0, size), f}, nil

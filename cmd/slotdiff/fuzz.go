@@ -54,7 +54,8 @@ See docs/reference/fuzzing.md.`,
 	return cmd
 }
 
-// runTurn runs the command of one fuzzer with the flags that slotdiff fuzz was given.
+// runTurn gives one fuzzer its turn in slotdiff fuzz, which shares its time among several fuzzers. It runs that fuzzer's command with the flags that
+// slotdiff fuzz was given.
 func runTurn(ctx context.Context, from *cobra.Command, engine string, o fuzzing.Options) (*campaign.Summary, error) {
 	cmd := newFuzzer(engine, from)
 	// These flags are passed on only if the user gave them. Each fuzzer has its own default for some, and repeats the others in replay commands only

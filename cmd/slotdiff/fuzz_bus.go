@@ -40,7 +40,7 @@ restart from its own state. To leave some of them out, add a "hold" line to the 
 	})
 }
 
-// packetsCommand returns the command of a fuzzer that sends bus packets: fuzz bus or fuzz garbage. The Engine that use brings is called only for a
+// packetsCommand returns the command of a fuzzer that sends bus packets: fuzz bus or fuzz garbage. The original use.Engine is called only for a
 // campaign that runs in process, without servers.
 func packetsCommand(use campaignUse) *fuzzer {
 	lanes, generatedOnly := 0, false

@@ -93,10 +93,10 @@ func campaignServerFlags(fl *pflag.FlagSet, o *fuzzing.Options, use campaignUse)
 	fl.StringVar(&o.Servers.Target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
 	featureFlags(fl, &o.Rules)
 	fl.StringVar(&o.Corpus, "corpus", "", "`folder` of seed cases to use in addition to the suite")
-	fl.IntVar(&o.Workers, "workers", 6, "findings to confirm and reduce in parallel") // they mostly wait
+	fl.IntVar(&o.Workers, "workers", 6, "findings to confirm and reduce in parallel") // workers mostly wait
 }
 
-// garbageFlags adds the flags by which fuzz garbage tries the target's failures on another build.
+// garbageFlags adds --oracle and --new, with which fuzz garbage checks whether another build has the target's failures too.
 func garbageFlags(fl *pflag.FlagSet, o *fuzzing.Options) {
 	fl.StringVar(&o.Servers.Oracle, "oracle", o.Servers.Oracle, "the other build, for --new")
 	newFlag(fl, &o.Rules)

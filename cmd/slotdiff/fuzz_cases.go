@@ -14,9 +14,9 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// A long history of failovers and migrations takes up to half a minute. A campaign shorter than historyTime would complete no episode that has one, so
-// it gets none. A turn of slotdiff fuzz need not complete its episode, so half that time is enough there. An episode has one history for every
-// mutantsPerHistory mutants.
+// A history is a long generated case of failovers and migrations, and takes up to half a minute. A campaign shorter than historyTime would complete
+// no episode that has one, so it gets none. When the fuzzer has a turn in slotdiff fuzz, it need not complete its episode, so half that time is
+// enough there. An episode has one history for every mutantsPerHistory mutated cases.
 const (
 	historyTime       = 45 * time.Second
 	mutantsPerHistory = 3

@@ -21,7 +21,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
-// clusterFuzz holds the flags of fuzz cluster, and the engine and the old server that the command has opened.
+// clusterFuzz holds the flags of fuzz cluster, and the engine and the server of --upgrade-from that the command has
+// opened.
 type clusterFuzz struct {
 	cmd                         *fuzzer
 	opts                        cluster.Options
@@ -91,7 +92,7 @@ func reduceFor(fl *pflag.FlagSet, d time.Duration) {
 	budget := fl.Lookup("max-reduce-time")
 	budget.DefValue = d.String()
 	if err := budget.Value.Set(budget.DefValue); err != nil {
-		panic(err) // it is a duration
+		panic(err) // a Duration always formats as a valid duration
 	}
 }
 
@@ -163,7 +164,7 @@ func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campai
 func (c *clusterFuzz) adjust(env campaign.Env, opts *campaign.Options) {
 	opts.Corpus, opts.Own = c.engine.Digest(), ""
 	opts.Concurrency, opts.Workers = c.engine.Workers, c.engine.Workers
-	if c.replay == "" { // a missing feature would fail the replay of a mended bug, and a schedule that needs one is refused
+	if c.replay == "" { // a missing feature would fail the replay of a fixed bug, and a schedule that needs such a feature is refused
 		opts.Lacks = env.Lacking(feature.Transactions | feature.Scripts | feature.PubSub | c.engine.Needs(c.opts.Plan.Faults))
 	}
 	switch {

@@ -81,7 +81,7 @@ the first tenth of the run.`,
 	return cmd
 }
 
-// leakCheck completes the engine of the leak check from the flags of a command.
+// leakCheck configures the engine of the leak check from a command's flags: --execs sets the number of packets to send.
 func leakCheck(cmd *fuzzer, engine *leaks.Engine) (campaign.Engine, error) {
 	engine.Packets = leakPackets
 	if cmd.Flags().Changed("execs") {

@@ -54,7 +54,7 @@ the violation. No baseline accepts a panic.`,
 				return f, exit.Prefixed("fuzz schedule", f.open())
 			},
 			Adjust: func(_ campaign.Env, opts *campaign.Options) {
-				// --resume compares this text with the one in the saved state, so its words are fixed.
+				// --resume compares this text with the one in the saved state, so its wording must not change.
 				opts.Corpus = fmt.Sprintf("%d nodes, plant=%s", f.Nodes, f.fault)
 				if f.Only != nil {
 					opts.Execs, opts.Duration = 1, 0

@@ -101,7 +101,7 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 	})
 }
 
-// serverWords returns the words that name the servers of a campaign in a replay command.
+// serverWords returns the flags that name a campaign's servers in a replay command.
 func serverWords(opts *campaign.Options) []string {
 	t := opts.Triage
 	flags := slices.Clone(t.Flags)

@@ -47,8 +47,8 @@ values is tried.`,
 	})
 }
 
-// referenceOf returns the reference's features, without those that the target lacks. The cases that are generated from the two builds' tables use only
-// these.
+// referenceOf returns the reference's features, without those that the target lacks. The cases that are generated from the two builds' command tables
+// use only these.
 func referenceOf(env campaign.Env) feature.Server {
 	reference := env.Reference
 	reference.Lacks |= env.Server.Lacks

@@ -25,8 +25,8 @@ type campaignUse struct {
 	favorsChange bool
 }
 
-// fuzzer is the command of one engine. Other commands run it too: slotdiff fuzz gives it a turn, and replay, reduce and run use it for a saved trace
-// or schedule.
+// fuzzer is the cobra command of one engine. Other commands run it too: slotdiff fuzz gives it a share of its time, and replay, reduce and run use it
+// for a saved trace or schedule.
 type fuzzer struct {
 	*cobra.Command
 	use campaignUse

@@ -67,10 +67,11 @@ const helpTemplate = `{{with description .}}{{wrap .}}
 
 {{end}}{{if or .Runnable .HasSubCommands}}{{.UsageString}}{{end}}`
 
-// entry matches a row of a table in a help text: an indented line with at least two spaces between its two cells.
+// entry matches a row of a table in a help text: an indented line with at least two spaces between its two columns.
 var entry = lazyre.New(`^( +\S.*? {2,})(\S.*)$`)
 
-// wrap fills the paragraphs of a help text to the width of the terminal. If a row of a table does not fit, its second cell continues on the next line.
+// wrap fills the paragraphs of a help text to the width of the terminal. If a row of a table does not fit, its second column continues on the next
+// line.
 func wrap(text string) string {
 	var out, paragraph []string
 	flow := func() {

@@ -28,7 +28,8 @@ var flagGroups = []flagGroup{
 // manyFlags is the most flags that a help text lists without groups.
 const manyFlags = 12
 
-// grouped returns the visible flags of a command by [flagGroups], or nil if it has few.
+// grouped returns the visible flags of a command, as one set for each heading in [flagGroups]. It returns nil if the command has so few flags that
+// its help needs no headings.
 func grouped(cmd *cobra.Command) []*pflag.FlagSet {
 	sets, count := make([]*pflag.FlagSet, len(flagGroups)), 0
 	for i, g := range flagGroups {

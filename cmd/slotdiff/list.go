@@ -43,7 +43,7 @@ func listCommand() *cobra.Command {
 // listed is one case in the JSON form of list.
 type listed struct {
 	Case     string   `json:"case"`
-	Mix      []string `json:"mix,omitempty"` // nodes that run the oracle's server on both sides
+	Mix      []string `json:"mix,omitempty"` // nodes that run the reference server on both sides
 	Scenario string   `json:"scenario"`
 	Contract string   `json:"contract,omitempty"`
 	Anchors  []string `json:"anchors"`
@@ -86,7 +86,7 @@ func about(c *scenario.Case) string {
 	return strings.Join(strings.Fields(paragraph), " ")
 }
 
-// printColumns prints the form that scripts read.
+// printColumns prints one line of aligned columns for each case, which is the form that scripts read.
 func printColumns(w io.Writer, rows []listed) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, r := range rows {

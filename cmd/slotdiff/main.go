@@ -58,7 +58,8 @@ func main() {
 	context.AfterFunc(ctx, func() {
 		time.AfterFunc(time.Second/2, stop) // timeout(1) sends one signal twice: to the process, and to its group
 		time.AfterFunc(shutdownLimit, func() {
-			// The write may block. Its time counts from here, because this timer is late on a busy machine.
+			// Printing the error may block, so a second timer forces the exit. It starts only here, because the outer timer fires late on a busy
+			// machine.
 			time.AfterFunc(time.Second/2, func() { os.Exit(exit.Code(errTooLate)) })
 			if bug := ownBug(); bug != nil {
 				end(bug)
@@ -92,7 +93,7 @@ func execute(ctx context.Context) error {
 	return err
 }
 
-// beforeRun has apply called once the flags of cmd are parsed, before the command runs.
+// beforeRun arranges for apply to be called after the flags of cmd are parsed, and before the command runs.
 func beforeRun(cmd *cobra.Command, apply func()) {
 	earlier := cmd.PreRunE
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) (err error) {
@@ -104,7 +105,7 @@ func beforeRun(cmd *cobra.Command, apply func()) {
 	}
 }
 
-// maxError is how many bytes of an error are printed. It may quote a server.
+// maxError is how many bytes of an error are printed. An error may quote a server's output, which can be long.
 const maxError = 32 << 10
 
 // printError prints the error of a command. It does not wrap lines, because they hold paths and commands that people copy.

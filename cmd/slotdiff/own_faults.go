@@ -49,8 +49,9 @@ func afterExit(worker *ownbug.Ending) {
 	}
 }
 
-// reportFaults prints the bugs in the code that slotdiff shares with the bundled node, and saves a case for each. It handles only those that no run
-// directory has, because the command writes none or has not got that far. err is the command's result; any such bug turns it into a failure.
+// reportFaults prints the bugs in the code that slotdiff shares with the bundled node, and saves a case for each. It handles only the bugs that are
+// not saved in a run directory, because the command writes none or has not got that far. err is the command's result; any such bug turns it into a
+// failure.
 func reportFaults(w io.Writer, err error) error {
 	faults := guard.Take(nil)
 	if faults == nil {

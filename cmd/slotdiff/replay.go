@@ -133,7 +133,7 @@ func (r *replayer) note(format string, args ...any) {
 
 // replayFlags returns the flags of the command replay, with which a recorded replay command is parsed.
 func replayFlags() *pflag.FlagSet {
-	cmd, _, _ := root().Find([]string{"replay"}) // it exists
+	cmd, _, _ := root().Find([]string{"replay"}) // the command replay always exists
 	return cmd.Flags()
 }
 
@@ -168,7 +168,7 @@ func (r *replayer) adopt(record replay.Record) error {
 			if !r.canAdoptBaseline(f.Value) {
 				continue
 			}
-		default: // a record must not set any other flag, least of all --allow-net
+		default: // a recorded command must not set any other flag, least of all --allow-net
 			r.note("left out: the run's --%s %s", f.Name, f.Value)
 			continue
 		}

@@ -27,7 +27,7 @@ func replayEach(cmd *cobra.Command, opt *running.Options, args []string, bisect 
 		err := replayOne(cmd, opt, []string{input}, bisect)
 		switch exit.Code(err) {
 		case outcome.ExitOK:
-		case exit.BisectSkip, outcome.ExitInconclusive: // another may yet fail
+		case exit.BisectSkip, outcome.ExitInconclusive: // a later input may still fail
 			first = cmp.Or(first, err)
 		default:
 			return err

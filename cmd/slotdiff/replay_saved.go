@@ -42,7 +42,7 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 	ofCollection := replay.IsOfBug(s.File) && !flags.Changed("oracle") && !flags.Changed("new")
 	words := fuzzerFlags(r.cmd, s, bisect && !r.opt.Servers.NamesReference() || ofCollection, func(f *pflag.Flag) bool {
 		comparesTraces := s.Fuzzer == "swarm" && !bisect
-		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" && !comparesTraces // a run repeats these in every replay command
+		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" && !comparesTraces // a run always adds these flags
 		return !ofCases && f.Name != "bisect"
 	})
 	for _, f := range s.Recorded {
@@ -67,8 +67,8 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 	return r.seen.DespitePass(s.File, false)
 }
 
-// bisectPair runs a finding that is a difference between two builds once, for git bisect. It leaves the baseline out, because that could accept the
-// finding.
+// bisectPair replays a difference between two builds once, for git bisect. It leaves the baseline out, because the baseline could accept the
+// difference.
 func (r *replayer) bisectPair(s *replay.Saved) error {
 	isReference := func(f replay.Flag) bool { return f.Name == "oracle" }
 	if !r.cmd.Flags().Changed("oracle") && !slices.ContainsFunc(s.Recorded, isReference) {

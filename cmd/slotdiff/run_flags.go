@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/untested"
 )
 
-// Defaults that replay commands need not repeat.
+// These are the defaults of flags. A replay command leaves out a flag that has its default value.
 const (
 	defaultOracle = sides.DefaultOracle
 	defaultTarget = sides.DefaultTarget

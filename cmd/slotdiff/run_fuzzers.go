@@ -20,10 +20,10 @@ func episodeFlags(fl *pflag.FlagSet, p *fuzzphase.Plans) {
 	fl.Uint64Var(&p.Bus.Episodes, "bus-episodes", p.Bus.Episodes, "with --new, add the unsafe cases and `N` episodes of fuzz bus to a run of all cases; its shards share them")
 }
 
-// chooseEpisodes decides whether a run has episodes of fuzz swarm and fuzz bus. It has them only with --new, and then if it has all cases or a flag
-// asks for them. A run with --rest-of counts as having all cases if it names none.
+// chooseEpisodes decides whether a run has episodes of fuzz swarm and fuzz bus. It has them only with --new, and then only if it selects all cases
+// or a flag such as --swarm-episodes asks for them. A run with --rest-of counts as having all cases if it names none.
 func chooseEpisodes(fl *pflag.FlagSet, p *fuzzphase.Plans, o running.Options, allCases bool) error {
-	shard, _ := selection.ParseShard(o.Shard) // it has been checked
+	shard, _ := selection.ParseShard(o.Shard) // --shard has been validated already
 	p.Swarm.Shard, p.Bus.Shard = shard, shard
 	swarmFlag := "swarm-episodes"
 	switch byTime := fl.Changed("swarm-time"); {

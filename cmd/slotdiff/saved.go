@@ -27,8 +27,8 @@ func findSaved(from *cobra.Command, args ...string) (*replay.Saved, error) {
 	return replay.FindSaved(args, from.Flags().Changed("target"), replayFlags)
 }
 
-// fuzzerFlags returns the flags for the fuzzer that replays s: the server flags that were recorded with s, and those of the user's flags that passes
-// accepts. If alone is set and s needs only the target, the fuzzer gets --oracle none.
+// fuzzerFlags returns the flags for the fuzzer that replays s: the server flags that were recorded with s, and the user's flags for which the
+// function passes returns true. If alone is set and s needs only the target, the fuzzer gets --oracle none.
 func fuzzerFlags(from *cobra.Command, s *replay.Saved, alone bool, passes func(*pflag.Flag) bool) []string {
 	given, words := from.Flags(), []string{"--replay", s.File}
 	alone = alone && s.NeedsOnlyTarget()
