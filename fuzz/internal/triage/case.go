@@ -33,9 +33,9 @@ type finding struct {
 	result    *verdict.Result // of the smallest case that was seen to show the cause
 	report    reduce.Report
 	tally     judge.Tally
-	rates     string // of the last trial of two builds
+	rates     string // how often each build failed or differed in the last trial
 	trials    outcome.Trials
-	alone     bool // the cause was seen on the oracle alone
+	alone     bool // the cause was seen in a run of the reference alone
 	// end says whether the finding's latest trial also ran the checks after the last step.
 	end bool
 	// runCauses are all causes of the run that first showed this one.
@@ -67,7 +67,7 @@ func (f *finding) shownBy(causes []named) int {
 	return slices.IndexFunc(causes, func(n named) bool { return n.Same(f.cause.Cause) && !n.signature.HasOtherFrames(f.cause.signature) })
 }
 
-// add runs a candidate, files its causes, and returns the group of the first.
+// add runs a candidate's case, files each cause that it shows, and returns the [Group] in which the first cause is counted.
 func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error) {
 	original, err := prepare(c, fmt.Sprintf("slotdiff fuzz, seed %d, episode %d", c.Seed, c.Episode))
 	if err != nil {
@@ -78,7 +78,7 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original})
 	}
 	res, causes, alone, missed := t.reproduce(ctx, original, c)
-	if c.onBoth() { // the question is only whether the target has it more often
+	if c.onBoth() { // both sides had the failure, so the question is only whether the target has it more often
 		causes = slices.DeleteFunc(causes, func(n named) bool { return n.Kind != c.Kind })
 	}
 	if !slices.ContainsFunc(causes, func(n named) bool { return t.standsFor(n, c) }) {
@@ -129,7 +129,7 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 		}
 	}
 	plan := t.planFor(confirm.NewCase, classOfKind(c.Kind))
-	if plan.Reruns == confirm.ReferenceThenBoth && c.Undefined { // a difference would not count
+	if plan.Reruns == confirm.ReferenceThenBoth && c.Undefined { // the input's effect is undefined, so a difference would not count
 		plan.Reruns = confirm.Reference
 	}
 	for _, alone := range []bool{true, false} {
@@ -159,14 +159,15 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 	return res, nil, false, missed
 }
 
-// addFinding confirms, reduces and files a finding, and returns its group.
+// addFinding confirms, reduces and files a finding, and returns the [Group] in which it is counted.
 func (t *Triage) addFinding(ctx context.Context, f *finding) (*Group, error) {
 	j := t.newJob(ctx, subject.Format{}, f.candidate)
 	g := j.triage(ctx, caseInput{t, f}.failure())
 	return g, j.wait()
 }
 
-// caseRules are the [rules] for cases, and for streams once they have been written as cases.
+// caseRules implements [rules], the steps of triage that depend on the kind of input, for cases. That includes streams of packets or commands once
+// they have been written as cases.
 type caseRules struct{ *job }
 
 func (j caseRules) proofOf(f *finding) proof {

@@ -23,7 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// class returns how much proof a finding needs.
+// class returns the judge's class for a finding, which decides how often it must reproduce: a crash needs less proof than a difference.
 func (f *finding) class() judge.Class {
 	crashedOrHung := f.cause.Kind == TargetCrash || f.cause.Kind == TargetHang
 	switch {
@@ -43,7 +43,7 @@ func (f *finding) confirmed() bool {
 	return !excused && f.tally.Ruling == judge.Confirmed && f.tally.Hits > 0
 }
 
-// try submits an observation to the judge, and keeps the samples for the finding's directory.
+// try has the judge run a trial for an observation, and keeps the trial's samples so that they can be saved in the finding's directory.
 func (t *Triage) try(ctx context.Context, f *finding, in judge.Input, o judge.Observation, p judge.Policy) judge.Trial {
 	in.Parallel, o.Place = cmp.Or(t.opts.Parallel, reduce.DefaultParallel), f.cause.Key()
 	trial := t.asFiled(tryUrgently(ctx, in, o, p))
@@ -144,7 +144,7 @@ func (t *Triage) failureOf(f *finding) judge.Observation {
 		seen.Reference = seen.Target
 	}
 	seen.Reference.Unfinished = seen.Reference.Failure == "" && f.reduced.Header.TargetOnly
-	// A crash that the reference has under another name is reduced only once.
+	// A crash that the reference has under another signature is reduced only once. Later hits count as reduced already.
 	renamed := t.register.Pooled("", own).Examined
 	return judge.Observation{
 		Class: f.class(), Duty: judge.Survive, Fuzzed: true, MustReturn: f.cause.busy, Reduced: f.minimal || renamed, Seen: seen,
@@ -165,8 +165,8 @@ func slowOnBothSides(step *verdict.Step) bool {
 	return step.Faulty() && isSlow(step.Oracle) && isSlow(step.Target)
 }
 
-// isSlow reports whether an answer is a hang, or has taken longer than a healthy server may need for PING. Any other fault, such as a crash, is
-// not explained by a busy machine. a may be nil.
+// isSlow reports whether an answer is a hang, or has taken longer than a healthy server may need for PING. Any other failure, such as a crash, is not
+// explained by a busy machine. a may be nil.
 func isSlow(a *verdict.Answer) bool {
 	switch {
 	case a == nil:
@@ -235,7 +235,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	if f.cause.busy {
 		return nil
 	}
-	if f.cause.Kind == OracleCorrupt && len(f.runCauses) == 1 && f.result.TargetFailed() { // package cause names it once for both sides
+	if f.cause.Kind == OracleCorrupt && len(f.runCauses) == 1 && f.result.TargetFailed() { // if both sides are corrupt, only one cause is listed
 		f.ruled, f.survival = ofReference(f.cause.signature, f.cause.signature), "shows the same"
 		return nil
 	}
@@ -288,7 +288,8 @@ func reached(res *verdict.Result, step *verdict.Step) bool {
 	return slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return st.Line == step.Line })
 }
 
-// askOnce rules on a failure that an engine saw, and that no run of its case has reproduced.
+// askOnce decides the outcome of a failure that an engine saw, but that no run of its case has reproduced. If needed, it runs the case again, for
+// example on the other side.
 func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 	switch {
 	case f.candidate.onBoth() || f.candidate.Asked.IsInherited():
@@ -305,8 +306,8 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 	return nil
 }
 
-// hasOccurred reports whether the target is known to have had the finding's failure. The register has every crash, but no driver notices a hang, so
-// for a hang the engine's report counts.
+// hasOccurred reports whether the target is known to have had the finding's failure. The register, which watches all servers of the run, records
+// every crash. But no driver notices a hang, so for a hang the engine's report counts.
 func (t *Triage) hasOccurred(f *finding) bool {
 	return t.register.Target.Has(f.cause.signature) || f.cause.Kind == TargetHang && !f.candidate.Late
 }

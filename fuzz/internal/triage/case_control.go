@@ -13,15 +13,15 @@ import (
 
 // This file runs a case on the reference alone, to see whether its answer varies.
 
-// pauses are the delays by which controls imitate a server that was held up: a cron tick, a second, and a master's start-up delay.
+// pauses are the delays by which runs of the reference alone imitate a server that was held up: a cron tick, a second, and a master's start-up delay.
 var pauses = []time.Duration{150 * time.Millisecond, 1100 * time.Millisecond, 2100 * time.Millisecond}
 
 // passingState is how long the reference must stay in a state before the target is blamed for never showing that state. A shorter one is easy to miss.
 const passingState = 300 * time.Millisecond
 
 // control runs the case on the reference alone, for the nth time, and returns the reference's answer to the last step. Some of these runs give the
-// reference the handicaps that the target may have had: real nodes in place of puppets, a read of a transient state a moment later, or other timing. A
-// pause lets the reference's timers run ahead, and shorter holds leave them behind.
+// reference the handicaps that the target may have had: real nodes in place of puppets, a read of a transient state a moment later, or other timing.
+// A pause lets the reference's timers run ahead, and shorter hold steps leave them behind.
 func (in caseInput) control(ctx context.Context, n int, unstable bool) subject.Run {
 	t, f := in.triage, in.finding
 	cfg := runner.Config{Oracle: t.opts.Oracle, Probed: t.ofBuilds(), Seed: f.candidate.runSeed(), Mode: mode, Explore: true, SkipEnd: true}
@@ -62,7 +62,7 @@ func withPause(c *scenario.Case, d time.Duration) *scenario.Case {
 
 func isHold(st *scenario.Step) bool { return st.Actor == "hold" }
 
-// withShorterHolds returns a case in which the time of each hold is divided by a number.
+// withShorterHolds returns a copy of c in which the duration of each hold step is divided by the argument by.
 func withShorterHolds(c *scenario.Case, by int) *scenario.Case {
 	out := c.Clone()
 	for _, st := range out.Steps() {

@@ -34,7 +34,7 @@ func (in caseInput) Name() string {
 
 // Text returns the case as a file, with the reference's answers as its expected blocks.
 func (in caseInput) Text() []byte {
-	answered, _ := record(in.finding.reduced, in.finding.result, in.triage.opts.Oracle) // filesOf reports an error
+	answered, _ := record(in.finding.reduced, in.finding.result, in.triage.opts.Oracle) // filesOf calls record too, and reports its error
 	return scenario.Format(cmp.Or(answered, in.finding.reduced))
 }
 

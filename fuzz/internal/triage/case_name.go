@@ -18,9 +18,10 @@ import (
 // named is a cause together with the name that its finding gets, and with how the server failed.
 type named struct {
 	cause.Cause
-	// general names the step as a whole, by the first line in which the answers differ.
+	// general is the cause of the step as a whole, named after the first line in which the answers differ. Cause may name only one part of the
+	// answer.
 	general cause.Cause
-	// parts are the causes that a baseline must accept. There are none for a crash, a hang or a fault of the oracle.
+	// parts are the causes that a baseline must accept. There are none for a crash, a hang or a failure of the reference.
 	parts []verdict.Cause
 	// fault is how the server failed. It is nil for a difference.
 	fault *verdict.Fault
@@ -92,7 +93,7 @@ func Judge(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (key str
 	return causes[0].Key(), len(causes) == 1 && reasonToAccept(b, causes[0].parts) != ""
 }
 
-// Masked reports whether the answers that ended a run of a case are equal under the masks for fuzzing.
+// Masked reports whether the difference that ended a run of a case goes away under the masks that fuzzers apply.
 func Masked(c *scenario.Case, res *verdict.Result) bool {
 	if res.Verdict != verdict.Fail || cause.Of(c, res) == nil {
 		return false

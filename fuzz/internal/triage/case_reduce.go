@@ -82,7 +82,7 @@ func (j caseRules) confirmSmaller(ctx context.Context, old *proof, smaller *subj
 	small := *findingOf(smaller)
 	if small.cause.Kind == Divergence {
 		if res, causes := j.Triage.run(ctx, small.reduced, small.runOptions(small.end)); small.shownBy(causes) >= 0 {
-			small.reduced, _ = cut(small.reduced, res) // the budget may have left steps after the difference
+			small.reduced, _ = cut(small.reduced, res) // a reduction that ran out of time may have left steps after the difference
 		}
 	}
 	j.together(ctx, &small, small.end)
@@ -119,10 +119,10 @@ func (t *Triage) compareByInput(ctx context.Context, f *finding, minimal bool) {
 	}
 }
 
-// part returns the prepared [Candidate.Part], or nil.
+// part returns [Candidate.Part], the piece of the case that a reduction tries first, ready to run. It returns nil if there is none.
 func (f *finding) part() (*scenario.Case, error) {
 	c := f.candidate
-	if c.Part == nil || c.judged != nil { // the part of a sheet is complete
+	if c.Part == nil || c.judged != nil { // a part that comes from a sheet needs no preparation
 		return c.Part, nil
 	}
 	c.Case = c.Part

@@ -51,7 +51,7 @@ func readsState(key string) bool {
 
 func (t caseReplayer) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
 	found, failures, complete := t.show(ctx, b, t.opts.Oracle == nil)
-	if complete && t.opts.Oracle != nil && tracker.IsFiled(b) && b.IsAnswer() { // the sides also agree if the reference has the bug too
+	if complete && t.opts.Oracle != nil && tracker.IsFiled(b) && b.IsAnswer() { // the sides may agree only because the reference has the bug too
 		_, saved, _ := t.show(ctx, b, true)
 		if at := slices.IndexFunc(saved, b.IsShownBy); at >= 0 {
 			saved[at].Inherited = tracker.Yes
@@ -104,7 +104,7 @@ func (t caseReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
 	defer pauseIfUnannounced(ctx, b)()
 	found, failures, _ := t.show(ctx, b, t.opts.Oracle == nil)
 	at := slices.IndexFunc(failures, b.IsShownBy)
-	if at < 0 || t.opts.Oracle == nil && !found[at].reduced.Header.TargetOnly { // a smaller case needs its answers
+	if at < 0 || t.opts.Oracle == nil && !found[at].reduced.Header.TargetOnly { // without a reference, a smaller case would get no answers
 		return nil
 	}
 	small := t.reduce(ctx, found[at])
@@ -114,7 +114,8 @@ func (t caseReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
 	return t.bugOf(small)
 }
 
-// bugOf converts a finding to a bug that a collection can file. Even a long case has a trigger, because it ends at the failing step.
+// bugOf converts a finding to a bug for the campaign's collection of bugs. Even a case that is not reduced has a known trigger, because the case ends
+// at the failing step.
 func (t *Triage) bugOf(f *finding) *tracker.Bug {
 	in, c := caseInput{t, f}, f.candidate
 	cataloged := c.Small && c.Result != nil && c.Inherited() != ""
@@ -122,6 +123,6 @@ func (t *Triage) bugOf(f *finding) *tracker.Bug {
 	b := t.bugOfFailure(in.failure(), subject.Proof{Hits: f.tally.Hits, Runs: f.tally.Runs, Reduced: reduced})
 	b.Seed, b.Row, b.Trigger = c.runSeed(), c.Inherited(), in.Trigger()
 	b.OfTable, b.MayWait = c.isCaseOfItsRow(), t.mayWaitForReduction()
-	t.addCommand(b) // now with the seed
+	t.addCommand(b) // rebuild the replay command, now that the seed is set
 	return b
 }

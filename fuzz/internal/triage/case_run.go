@@ -17,7 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// mode is the only mode in which findings are judged.
+// mode is the mode in which triage runs the target. Findings are never judged in hardened mode.
 const mode = "strict"
 
 // runOptions say how a case is run.
@@ -25,7 +25,7 @@ type runOptions struct {
 	seed uint64
 	// end also runs the checks after the last step.
 	end bool
-	// alone runs only the oracle. With both sides, a difference could end the run before the oracle fails.
+	// alone runs only the reference. With both sides, a difference could end the run before the reference fails.
 	alone bool
 	// asTarget, together with alone, runs the reference in the role of the target, which the harness treats a little differently.
 	asTarget bool
@@ -93,7 +93,7 @@ func isCause(p verdict.Cause, key string) bool {
 	return core(p.Key) == core(key) || core(p.General) == core(key)
 }
 
-// ofBuilds returns [Options].Probed if it describes the reference too, and otherwise nil.
+// ofBuilds returns the features that the probe has found ([Options].Probed) if it has probed the reference too, and otherwise nil.
 func (t *Triage) ofBuilds() *runner.Probed {
 	if p := t.opts.Probed; p != nil && p.Reference != nil {
 		return p
@@ -101,8 +101,8 @@ func (t *Triage) ofBuilds() *runner.Probed {
 	return nil
 }
 
-// prepare completes the header of a candidate's case, removes the expected answers other than conditions, and reparses it to get line
-// numbers.
+// prepare completes the header of a candidate's case, removes the expected answers other than the conditions of wait and hold steps, and reparses it
+// to get line numbers.
 func prepare(c Candidate, source string) (*scenario.Case, error) {
 	out := c.Case.Clone()
 	out.Path, out.Loose = "candidate"+scenario.Ext, true
@@ -178,7 +178,7 @@ func cut(c *scenario.Case, res *verdict.Result) (out *scenario.Case, end bool) {
 	return out, false
 }
 
-// record fills the expected blocks with the oracle's answers, as far as there are any.
+// record fills the expected blocks with the reference's answers, as far as there are any.
 func record(c *scenario.Case, res *verdict.Result, from oracle.Driver) (*scenario.Case, error) {
 	answers := map[int][]string{}
 	for i := range res.Steps {

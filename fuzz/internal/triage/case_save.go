@@ -22,9 +22,9 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// save adds a finding that was tried to the group of its cause, which it creates if necessary.
+// save adds a finding that has had its trial to the [Group] that collects the hits of its cause, and creates that group if necessary.
 func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
-	if t.reference == refkind.OtherBuild && f.ruled.IsInherited() && f.cause.signature.Crashed() { // it is saved once, whatever input led to it
+	if t.reference == refkind.OtherBuild && f.ruled.IsInherited() && f.cause.signature.Crashed() { // save it once, whatever input led to it
 		f.cause.Trigger = ""
 	}
 	full, bug := t.describe(f), t.bugOf(f)
@@ -40,7 +40,7 @@ func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
 	return g, err
 }
 
-// describe returns the group of a finding, without its count and its files.
+// describe builds the [Group] that reports a finding, still without its count of hits and its files.
 func (t *Triage) describe(f *finding) Group {
 	if t.provenByEngine(f) {
 		f.tally = f.candidate.Asked.Tally
@@ -128,7 +128,7 @@ func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
 	}
 	note, _, _ := strings.Cut(c.Note, "\n")
 	core := strings.TrimPrefix(cmp.Or(c.Key, cause.Fold(note)), string(c.Kind)+" ")
-	if t.opts.Oracle == t.opts.Target { // in a control run, every failure is the oracle's
+	if t.opts.Oracle == t.opts.Target { // in a control run, every failure is the reference's
 		c.Kind = cmp.Or(map[Kind]Kind{TargetCrash: OracleCrash, TargetHang: OracleHang}[c.Kind], c.Kind)
 	}
 	f.cause.Cause = cause.Cause{Kind: c.Kind, Core: core, Title: note}

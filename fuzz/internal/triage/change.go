@@ -19,11 +19,11 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file turns an episode in which two builds answer differently into one group for each change. Changes that are filed or accepted are set aside
-// (change_known.go). Any other difference is confirmed (change_confirm.go), reduced (change_reduce.go) and filed. A difference that looks like noise
-// may be reduced too (change_noise.go).
+// This file turns an episode in which two builds answer differently into one [Group] for each change in behavior. Changes that are filed or accepted
+// are set aside (change_known.go). Any other difference is confirmed (change_confirm.go), reduced (change_reduce.go) and filed. A difference that
+// looks like noise may be reduced too (change_noise.go).
 //
-// Invariant: every limit is a count, so the same mismatches in the same order give the same groups.
+// Invariant: every limit is a count and not a time, so the same episodes in the same order give the same groups.
 
 const (
 	// maxChanges is how many changes are filed before the builds count as too different to examine further. Accepted changes do not count.
@@ -159,7 +159,7 @@ func (j *changeJob) fileOrigin(c *change, effect confirmed, originalSteps int, b
 
 // afterFiling returns the differences that remain to be classified once the origin of the first one is known.
 func (j *changeJob) afterFiling(in answers.Input, left []answers.Difference) []answers.Difference {
-	if s := j.classify(in, left[:1]); s.open != nil && len(s.features) == 0 { // its origin has no steps that could be left out
+	if s := j.classify(in, left[:1]); s.open != nil && len(s.features) == 0 { // the change has no steps that could be left out
 		return slices.DeleteFunc(left, func(d answers.Difference) bool { return d.Symptom == s.open[0].Symptom })
 	}
 	return left
@@ -184,7 +184,7 @@ func (j *changeJob) fileChange(c *change, origin answers.Difference, originalSte
 		g = Ruled(race.Tally, judge.Difference)
 		files = append(files, evidence.File{Name: outcome.TrialsFile, Data: race.Saved().Text(evidence.OmitsShipped())})
 	}
-	if c.outOfTime { // stable under one set of seeds: too suspicious to pass, but not proven
+	if c.outOfTime { // it held under one set of seeds: too suspicious to pass, but not proven
 		g.Flaky, g.OutOfTime = true, true
 	}
 	g.Steps, g.General = c.input.Steps(), cause.Stable(origin.Symptom.String())

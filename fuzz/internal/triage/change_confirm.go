@@ -27,8 +27,8 @@ const (
 	resultSeeds    = 2000
 )
 
-// maxVainTrials bounds the trials that confirm nothing. After that many, a difference that no further seed has shown gets no trial. Builds that draw
-// different random numbers have such a difference in every episode.
+// maxVainTrials bounds the trials that confirm nothing. After that many, a difference gets a trial only if it has also shown under another seed.
+// Without the limit, builds that draw different random numbers would cost a trial in every episode.
 const maxVainTrials = 4
 
 // confirmed is a difference that reruns have confirmed.
@@ -45,13 +45,13 @@ func (c *confirmed) rate() string {
 	return fmt.Sprintf("the builds differ under each of %d seeds", judge.Seeds)
 }
 
-// suspect is a difference with what further seeds have shown.
+// suspect is a difference that is not confirmed yet, with the results of its reruns under other seeds.
 type suspect struct {
 	answers.Difference
 	judge.Seeded
 }
 
-// question says under which seeds [changeJob.sample] reruns an input, and by isOpen which differences still need more runs.
+// question tells [changeJob.sample] under which seeds to rerun an input. isOpen reports whether a difference still needs more runs.
 type question struct {
 	// The runs use n consecutive seeds, starting with first.
 	first, n int
@@ -94,8 +94,8 @@ func (r seededRun) addTo(runs *answers.Reruns, suspects []suspect) {
 
 // sample reruns an input under further seeds, and returns the differences that stay open. The reruns stop once none is left.
 //
-// Later mismatches wait for sample, so the runs of a round go on at once. Each round has twice as many seeds as the one before. That does not depend
-// on the machine, so every machine gets the same result.
+// Later episodes with differences wait for sample, so the runs of a round are concurrent. Each round has twice as many seeds as the one before. That
+// does not depend on the machine, so every machine gets the same result.
 func (j *changeJob) sample(ctx context.Context, in answers.Input, found []answers.Difference, q question) (left []suspect) {
 	for _, d := range found {
 		left = append(left, suspect{Difference: d})
@@ -160,9 +160,9 @@ func without(found []answers.Difference, suspects []suspect) []answers.Differenc
 	})
 }
 
-// tryRace runs the trial for a difference that shows only under some seeds. It returns nil unless the judge confirms the difference, and the reference
-// gives the same value in every run. Later mismatches and their episodes wait for this trial, so it uses all processors. A round has the same seeds in
-// whichever order its runs start.
+// tryRace runs the trial for a difference that shows only under some seeds. It returns nil unless the judge confirms the difference, and the
+// reference gives the same value in every run. Later episodes with differences wait for this trial, so it uses all processors. A round has the same
+// seeds in whichever order its runs start.
 func (j *changeJob) tryRace(ctx context.Context, in answers.Input, d answers.Difference, seed int) []confirmed {
 	var referenceVaries atomic.Bool
 	var runs atomic.Int32

@@ -18,13 +18,13 @@ import (
 // Invariant: a known change excuses only its own answers. Any other difference is an effect only if it goes away when the episode is
 // repeated without the steps of that change.
 
-// changes is what a Triage keeps from one mismatch to the next.
+// changes is what a Triage remembers about the changes between two builds, from one episode with differences to the next.
 type changes struct {
-	// mu is held for all the work on a mismatch, because each mismatch builds on the changes that earlier ones have filed.
+	// mu is held for all the work on one episode's differences, because that work builds on the changes that earlier episodes have filed.
 	mu sync.Mutex
 	// filed maps each baseline key that would accept a change to the change's group.
 	filed map[string]*Group
-	// triggers maps a symptom to the trigger features of the known changes that have caused it.
+	// triggers maps a symptom to the features of an input, such as commands, that trigger the known changes with that symptom.
 	triggers map[causekey.Key][]string
 	// vainNoise has the symptoms of apparent noise that was reduced without finding a new change.
 	vainNoise []causekey.Key
@@ -48,7 +48,7 @@ func (j *changeJob) known(d answers.Difference) outcome.Outcome {
 	return ""
 }
 
-// keyOf returns the key under which reports join a difference with those of cases.
+// keyOf returns the cause under which reports list a difference from a trace, so that it is merged with the same difference from a case.
 func keyOf(d answers.Difference) string {
 	if d.NewCommand != "" {
 		return d.Entries()[0]

@@ -19,7 +19,7 @@ import (
 // builds that draw different random numbers have such noise in every episode.
 const maxVainNoise = 4
 
-// These say why a difference was dropped.
+// These are the reasons that a report gives for dropping a difference as noise.
 const (
 	whyNoDirection = "the reference varies with the seed, and the builds do not differ in one direction under each"
 	whyReduced     = "the builds differ in one direction under %d seeds, but the reference varies as much, even in this reduced trace"

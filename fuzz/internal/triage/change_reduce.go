@@ -11,7 +11,7 @@ import (
 
 // This file follows a difference back to the change that it comes from.
 
-// change is an input with its confirmed differences.
+// change is a change in behavior between two builds: an input, with the confirmed differences that it shows.
 type change struct {
 	input answers.Input
 	// sought is the difference that the input was reduced for. all has every confirmed difference of the input, including sought.
@@ -57,7 +57,7 @@ func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool)
 		stages, c.tries = smaller, c.tries+tries
 	}
 	for _, at := range slices.Compact([]int{len(stages) - 1, len(stages) * 2 / 3, 0}) {
-		if ctx.Err() != nil || c.leans && at == 0 { // the first stage is known to be noise
+		if ctx.Err() != nil || c.leans && at == 0 { // the first stage is already known to look like noise
 			break
 		}
 		found, _ := stages[at].Pair().Compare()

@@ -10,7 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// seen tracks the hits that look like one bug before any reduction: those with the same note after [cause.Fold], or with the same cause.
+// seen tracks the hits (single occurrences of a problem) that look like one bug before any reduction: those with the same note after [cause.Fold],
+// or with the same cause.
 type seen struct {
 	turn  sync.Mutex // held while a hit is tried, and guards the rest
 	group *Group     // nil before the first hit
@@ -19,7 +20,7 @@ type seen struct {
 
 func noteKey(k Kind, note string) string { return "note " + string(k) + " " + cause.Fold(note) }
 
-// hit adds one hit to a group. t.mu is held.
+// hit counts one more occurrence of a group's bug, in the given episode. t.mu is held.
 func (t *Triage) hit(g *Group, episode int) {
 	if t.hits[g] == nil {
 		t.hits[g] = map[int]int{}
@@ -74,9 +75,9 @@ func (t *Triage) Count(c Candidate) bool {
 	return counted
 }
 
-// worthTrying reports whether the nth hit of a group gets its own trial, instead of only being counted. Each hit of an excused group does, because
-// another crash in the same function may be new. An unconfirmed group gets another trial whenever its hits have doubled. A confirmed one is reduced
-// again at its 4th hit, its 16th and so on, because two bugs may look alike until they are reduced.
+// worthTrying reports whether the nth hit (occurrence) of a group's bug gets its own trial, instead of only being counted. Each hit of an excused
+// group does, because another crash in the same function may be new. An unconfirmed group gets another trial whenever its hits have doubled. A
+// confirmed one is reduced again at its 4th hit, its 16th and so on, because two bugs may look alike until they are reduced.
 func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	doubled := bits.OnesCount(uint(n)) == 1
 	reducible := c.Subject == nil && c.Failure == nil && t.reducing.Err() == nil
@@ -86,7 +87,7 @@ func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 		return false
 	case c.onBoth(): // a higher rate would also show in hits of the target alone
 		return doubled && t.reference == refkind.OtherBuild
-	case g.Ruling == outcome.Duplicate, g.BugID != "" && reducible: // a symptom does not say which bug it is
+	case g.Ruling == outcome.Duplicate, g.BugID != "" && reducible: // the same symptom may come from another bug
 		return !c.Again || doubled
 	case ruling == judge.Noise || ruling == judge.Inherited || fixedInTarget:
 		return true
@@ -97,8 +98,8 @@ func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	return powerOfFour && !c.Again && reducible
 }
 
-// reserve counts a hit of the group that has the same cause and ruling as full, and sets old. If there is no such group, it makes one, which the
-// caller must publish.
+// reserve counts a hit in the [Group] that has the same cause and ruling as full, and sets old if that group existed. Otherwise it makes a new
+// group from full, which the caller must publish.
 func (t *Triage) reserve(full Group) (g *Group, old bool) {
 	if full.Signature != "" {
 		judge.Enter(t.register, full.Signature, full.Outcome())

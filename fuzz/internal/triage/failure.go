@@ -27,7 +27,7 @@ type traceRules struct{ *job }
 type failures struct {
 	// reruns is a semaphore that limits concurrent reruns. [Triage].mu guards its creation.
 	reruns chan struct{}
-	// reported maps a signature to the *reported of its latest failure that failed the campaign.
+	// reported maps a signature to the latest failure with that signature that has failed the campaign. Its values have the type *reported.
 	reported sync.Map
 	// table has a *sync.Once for each trace in the table of known bugs, so that a campaign tries each trace only once.
 	table sync.Map
@@ -43,7 +43,7 @@ type reported struct {
 	text  []byte
 }
 
-// sighted returns a new job for the failure f, and counts in the register that the target has shown f's signature once more.
+// sighted returns a new job for the failure f, and counts in the run's register of failures that the target has shown f's signature once more.
 func (j *job) sighted(f *subject.Failure) *job {
 	next := j.newJob(j.search, j.format, j.origin)
 	next.others, next.err = j.others, j.err
@@ -58,7 +58,7 @@ func (t *Triage) jobFor(search context.Context, c Candidate) *job {
 }
 
 // stray starts a job for a crash that has come up while another failure was being tried, if the campaign has not seen that crash before. Any crash
-// that it skips stays in the register, for [Triage.Close].
+// that it skips stays in the run's register of failures, and [Triage.Close] judges it.
 func (j *job) stray(ctx context.Context, f *subject.Failure) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -100,8 +100,8 @@ func (j *job) countAs(r *reported) *Group {
 	return r.group
 }
 
-// file saves a failure that has had its trial. A separable input is one from which single features can be removed. Its bug is recorded even without
-// --bugs, because the symptom alone does not say which bug a later failure is.
+// file saves a failure that has had its trial. If the input is separable, which means that single features can be removed from it, the bug is
+// recorded even without --bugs, because the symptom alone does not say which bug a later failure is.
 func (j traceRules) file(ctx context.Context, p proof) *Group {
 	f := p.failure
 	tracked := isSeparable(f) && j.isBug(&p)
@@ -163,7 +163,8 @@ func (j *job) isBug(p *proof) bool {
 	return p.counts() || p.trial.Ruling == judge.Confirmed && p.outcome() == ""
 }
 
-// cause returns the failure's cause, with the trigger added if the input is separable.
+// cause returns the failure's cause. If the input is a [subject.Separable], whose unrelated bugs may share a symptom, the cause also names the
+// trigger.
 func (p *proof) cause() cause.Cause {
 	f, c := p.failure, p.failure.Cause
 	switch {
@@ -224,7 +225,7 @@ func (p *proof) forEngine() subject.Proof {
 	return out
 }
 
-// asBug converts a proof to a bug that a collection can file.
+// asBug converts a failure and its trial to a bug for the campaign's collection of bugs.
 func (j *job) asBug(p *proof) *tracker.Bug {
 	b := j.bugOfFailure(p.failure, p.forEngine())
 	b.Fuzzer, b.Cause, b.Status = j.opts.Fuzzer, p.cause().Key(), tracker.New

@@ -19,7 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// proof is a failure with its trial.
+// proof is a failure together with the evidence for it: its trial, and how far its input was reduced.
 type proof struct {
 	// failure comes from a run of the input that was tried. original is the failure before any reduction.
 	failure, original *subject.Failure
@@ -45,7 +45,7 @@ type proof struct {
 	ofTable bool
 }
 
-// then returns the proof later, with the samples and the start time of p added.
+// then returns later, the proof from a later trial, with the samples of p put before its own, and with the start time of p.
 func (p *proof) then(later proof) proof {
 	later.trials, later.began = slices.Concat(p.trials, later.trials), p.began
 	return later
@@ -63,7 +63,8 @@ func (p *proof) outcome() outcome.Outcome {
 	}
 }
 
-// excused reports whether the reference has the failure too, and that lets it pass.
+// excused reports whether the failure passes because the reference has it too. An inherited failure with the outcome [outcome.InheritedUnsafe] does
+// not pass.
 func (p *proof) excused() bool {
 	return p.trial.Ruling == judge.Inherited && p.outcome() != outcome.InheritedUnsafe
 }
@@ -96,7 +97,7 @@ func (j traceRules) prove(ctx context.Context, f *subject.Failure) proof {
 }
 
 // hangInRealTime runs the input of a stall in real time, without slotdiff's library in the server. It returns the hang that this causes, or nil. The
-// hang then stands for the stall in the register. Any other failure of that run gets a job of its own.
+// hang then replaces the stall in the run's register of failures. Any other failure of that run gets a job of its own.
 func (j *job) hangInRealTime(ctx context.Context, stall *subject.Failure) *subject.Failure {
 	run, _ := j.run(ctx, stall.Input, subject.Request{Target: true, RealTime: true})
 	at := slices.IndexFunc(run.Failures, func(f *subject.Failure) bool { return f.Signature.Halts() })
@@ -214,7 +215,7 @@ func (j *job) dutyOf(f *subject.Failure) judge.Duty {
 	return judge.Hold
 }
 
-// sampler makes the runs of one trial. Its samples have the side that failed (the accused) in the place of the target.
+// sampler makes the runs of one trial. In its samples, the side that failed (the accused) is stored as the target, even if it is the reference.
 type sampler struct {
 	*job
 	seen *subject.Failure
@@ -235,7 +236,7 @@ func (s *sampler) try(ctx context.Context, o judge.Observation, plan confirm.Pla
 		return trial
 	}
 	policy := plan.Policy(s.opts.Times)
-	if plan.OneHitIfLong && s.seen.Input.Steps() > subject.FewSteps && !s.format.Given { // a given input is not reduced
+	if plan.OneHitIfLong && s.seen.Input.Steps() > subject.FewSteps && !s.format.Given { // an input that the user gave is not reduced
 		policy.Round = 1
 	}
 	if isProbablyOld(s.seen) { // a server with many bugs always has such a trial, so the search cannot wait for them
@@ -322,7 +323,8 @@ func counterpart(f *subject.Failure, accused, other subject.Run) subject.Run {
 		}
 		return signatures
 	}
-	// A report that the accused side logs too is another failure. A crash ends the run, so it may have taken the place of this one.
+	// If the accused side has logged a sanitizer's report too, that report is a separate failure, and cannot be the counterpart of f. A crash can: it
+	// ends the run, so it may have taken the place of f.
 	besides := slices.DeleteFunc(alike(accused), failure.Signature.Ended)
 	signature := judge.Counterpart(f.Signature, besides, alike(other))
 	if signature == f.Signature {

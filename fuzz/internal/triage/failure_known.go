@@ -44,7 +44,8 @@ func (c *Candidate) done() {
 	}
 }
 
-// isProbablyOld reports whether the reference has already shown the same symptom as f, whose input must be separable.
+// isProbablyOld reports whether the reference has already shown the same symptom as f, and so f is probably not new. It is false unless the input of
+// f is a [subject.Separable].
 func isProbablyOld(f *subject.Failure) bool {
 	r := f.Engine.Format().Register
 	return isSeparable(f) && (r.Excused(f.Signature) > 0 && r.Reference.Has(f.Signature) || r.Pooled("", f.Signature).Examined)
@@ -87,13 +88,14 @@ func (j *job) screen(ctx context.Context, f *subject.Failure) *subject.Failure {
 	return f
 }
 
-// isOnlyListed reports whether a failure is plainly inherited, and neither a collection nor the search has a use for its trigger.
+// isOnlyListed reports whether a failure only has to be listed: the reference has had it in the same run, and nothing needs its trigger, because
+// there is no --bugs and the search avoids no triggers.
 func (j *job) isOnlyListed(f *subject.Failure) bool {
 	return f.Shared != "" && j.format.Avoid == nil && !j.bugs.IsStored()
 }
 
-// sampled is for a failure that needs the trigger of a known bug. It returns nil for most of them, and f for a few, which are reduced anyway: a second
-// bug may need the same trigger for its set-up.
+// sampled decides whether to reduce a failure that needs the trigger of a known bug, and so is probably that bug. It returns nil for most such
+// failures, and f for a few, which are reduced anyway: a second bug may need the same trigger for its set-up.
 func (j *job) sampled(f *subject.Failure) *subject.Failure {
 	if j.hasDoubled() && j.search.Err() == nil && (!j.announced || j.drawsSample(f)) {
 		return f
@@ -101,12 +103,13 @@ func (j *job) sampled(f *subject.Failure) *subject.Failure {
 	return nil
 }
 
-// certainSample is the number of hits of an announced bug from which on [job.drawsSample] no longer skips any sample.
+// certainSample is the number of hits from which on [job.drawsSample] always returns true. Below it, the chance is the number of hits divided by
+// certainSample.
 const certainSample = 32
 
-// drawsSample reports whether an early hit of a bug that an earlier campaign has announced is reduced as a sample. Hits are counted anew each night,
-// so short nights would otherwise reduce one hit in four for as long as the bug is open. With this random choice they reduce about one in twenty, even
-// of a bug that is seldom hit.
+// drawsSample decides at random whether to reduce one of the first hits of a bug that an earlier campaign has reported. Each campaign counts hits
+// from zero, so short nightly campaigns would otherwise reduce one hit in four for as long as the bug is open. With this random choice they reduce
+// about one in twenty, even of a bug that is seldom hit.
 func (j *job) drawsSample(f *subject.Failure) bool {
 	return int(crc32.ChecksumIEEE([]byte(f.Input.Name()))%certainSample) < j.nth
 }
@@ -117,7 +120,7 @@ func (j *job) resembles(ctx context.Context, b *tracker.Bug, f *subject.Failure)
 	if !b.IsSmall() {
 		return nil, nil, false
 	}
-	in, _ := j.format.Parse(ctx, b.Kind.File(), b.Text) // the review reports an error
+	in, _ := j.format.Parse(ctx, b.Kind.File(), b.Text) // the review of the stored bugs reports an error
 	if known, ok = in.(subject.Separable); ok {
 		features, ok = known.Needs(b.Signature, f.Signature)
 	}
@@ -181,7 +184,7 @@ func (j *job) tryRow(ctx context.Context, row *tracker.Bug, in subject.Separable
 	own.rules.file(ctx, p)
 }
 
-// showRow returns the target's failure on a trace of the table, or nil. The table only names bugs, so a crash may have any stack.
+// showRow returns the target's failure on a trace from the table of known bugs, or nil. The table only names bugs, so a crash may have any stack.
 func (j *job) showRow(ctx context.Context, row *tracker.Bug, in subject.Input) *subject.Failure {
 	run, _, _ := in.Run(ctx, subject.Request{Target: true, Sought: row.Signature}) // a server that cannot run it has not shown it
 	for _, f := range run.Failures {

@@ -11,7 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// This file looks the failure of a separable input up in the table of the references' bugs, and in the baseline.
+// This file looks up a failure in the table of known bugs and in the baseline. That needs a [subject.Separable] input, from which features can be
+// removed to see which ones the failure needs.
 
 // needs reports whether the failure of p goes away when any one of the features is removed from its input. For a race, each input gets enough runs to
 // expect three hits.
@@ -77,8 +78,8 @@ func (j *job) listedAs(ctx context.Context, p *proof) *string {
 	return nil
 }
 
-// observation strips from a title the part that names the surplus reply, which depends on whether that reply arrived before the next request was
-// sent.
+// observation cuts the surplus reply from the title of a failure. Which reply the title names depends on whether it arrived before the next request
+// was sent, so it would keep equal failures from matching.
 func observation(title string) string {
 	before, _, _ := strings.Cut(title, ": reply ")
 	return before
@@ -90,8 +91,8 @@ func (j *job) hasListed(ctx context.Context, p *proof, listed []string) bool {
 	in := p.failure.Input.(subject.Separable)
 	isUnlisted := func(own string) bool {
 		return !slices.ContainsFunc(listed, func(feature string) bool {
-			// An entry written by an earlier release may name an extreme number, which the current reduction replaces, in the place of the command's
-			// option.
+			// A baseline entry from an earlier release of slotdiff may name a command "with an extreme number". The current reduction replaces that
+			// number, and the trigger then names the command's option instead.
 			command, _ := strings.CutSuffix(feature, "with an extreme number")
 			wasSimplified := command != feature && strings.HasPrefix(own, command) && p.original.Input.(subject.Separable).Has([]string{feature})
 			return wasSimplified || strings.HasPrefix(feature+" ", own+" ")

@@ -22,7 +22,7 @@ func (j *job) isWorthReducing(p *proof) bool {
 		return true
 	case !p.reproduced():
 		return false
-	case !isSeparable(p.failure): // its runs take seconds, and a smaller one would get the same ruling
+	case !isSeparable(p.failure): // its runs take seconds, and a smaller input would get the same ruling
 		return p.trial.Ruling == judge.Confirmed && (o == "" || o.IsFixed() && j.reference != refkind.OtherBuild) && !j.isOpen(p)
 	case p.excused():
 		return j.hasDoubled() && j.format.Avoid != nil || j.bugs.IsStored()

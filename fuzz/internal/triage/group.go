@@ -14,13 +14,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// Group is one bug with all its hits.
+// Group is one bug with all its hits, which are the times that the campaign has run into it.
 type Group struct {
 	Kind  Kind   `json:"kind"`
 	Cause string `json:"cause"` // the key, see cause.Cause
-	// General is the key of the step as a whole, if Cause names one part of its answer.
+	// General is the cause of the step as a whole. It is set if Cause names only one part of the step's answer.
 	General string `json:"general,omitempty"`
-	Title   string `json:"title"` // one line of the first hit
+	Title   string `json:"title"` // a one-line description of the first hit
 	Count   int    `json:"count"` // hits so far
 	// Dir is the finding's directory, Path its reduced case and Replay the command that replays it. They are empty if nothing is saved.
 	Dir    string `json:"dir"`
@@ -36,16 +36,15 @@ type Group struct {
 	Rates string `json:"rates,omitempty"`
 	// OutOfTime is set if the campaign ended before the hit could be confirmed or dismissed.
 	OutOfTime bool `json:"not_confirmed_in_time,omitempty"`
-	// Flaky is set if the bug reproduced too rarely to tell the target from the oracle.
+	// Flaky is set if the bug reproduced too rarely to tell the target from the reference.
 	Flaky bool `json:"flaky,omitempty"`
 	// Returned is set if the bug is confirmed because it has shown again in a later campaign. Confirmed and Times then count the runs of both.
 	Returned bool `json:"returned,omitempty"`
 	// Reduction is one line on what the reduction did.
 	Reduction string `json:"reduction"`
-	// Survival is set for a failure of the oracle. It says how the target alone handled the case: "lives", "shows the same", or its own
-	// cause.
+	// Survival is set for a failure of the reference. It says how the target alone handled the case: "lives", "shows the same", or its own cause.
 	Survival string `json:"survival,omitempty"`
-	// Reference is set for a new failure of the target. It says how the oracle handled the same input: "lives", or its own failure.
+	// Reference is set for a new failure of the target. It says how the reference handled the same input: "lives", or its own failure.
 	Reference string `json:"reference,omitempty"`
 	// Signature identifies the target's failure, for example by its error and its innermost functions. It is empty for a difference, and may be
 	// missing in a stored group.
@@ -65,9 +64,10 @@ type Group struct {
 	Known string `json:"known,omitempty"`
 	// Bug names the bug of the reference that excuses the group, if one does. Known is then set too.
 	Bug string `json:"reference_bug,omitempty"`
-	// Inherited names the known bug of Redis that the input triggers. It excuses nothing, but the target's own faults are listed first.
+	// Inherited names the known bug of Redis that the input triggers. It excuses nothing, but bugs that only the target has are listed first.
 	Inherited string `json:"inherited_bug,omitempty"`
-	// BugID is the id of the group's bug in the collection. It is empty unless the group fails the campaign, or is a duplicate of an open bug.
+	// BugID is the id of the group's bug in the campaign's collection of bugs. It is empty unless the group fails the campaign, or is a duplicate of
+	// an open bug.
 	BugID string `json:"bug_id,omitempty"`
 	// Page describes the bug for a bug report. It is empty for a failure of the reference, and may be missing in a stored group.
 	Page bugpage.Page `json:"page,omitzero"`
@@ -95,7 +95,8 @@ func Ruled(t judge.Tally, class judge.Class) Group {
 	return g
 }
 
-// Rule sets the ruling of a group. A ruling that blames neither side also sets Noise, for readers of finding.json that are older than Ruling.
+// Rule sets the ruling of a group. If the ruling blames neither side, Rule also sets Noise, because older readers of finding.json do not know the
+// field Ruling.
 func (g *Group) Rule(o outcome.Outcome) {
 	g.Ruling = o
 	blamesNeither := o == outcome.Varies || o == outcome.Busy || o == outcome.Waived || o == outcome.Outlier
@@ -135,7 +136,7 @@ func (g *Group) Outcome() outcome.Outcome {
 // Reproducible reports whether the bug reproduced as often as the judge demands of its kind.
 func (g *Group) Reproducible() bool {
 	class := judge.Broken
-	if g.Kind == Divergence { // a stored group of this kind may be flaky without the mark
+	if g.Kind == Divergence { // a stored difference may be flaky even if Flaky is not set
 		class = judge.Difference
 	}
 	return g.Returned || !g.Flaky && judge.Reproduces(class, g.Confirmed, g.Times)
@@ -159,13 +160,13 @@ func (g *Group) Verdict() verdict.Verdict {
 	return verdict.Fail
 }
 
-// These words mark the causes of groups that are not confirmed, so that they never share a name with one that is.
+// These words are put before the cause of a [Group] that is unconfirmed or noise, so that it never shares its name with a confirmed one.
 const (
 	unconfirmedWord = "unconfirmed "
 	noiseWord       = "noise "
 )
 
-// named returns c with its name prefixed according to the group's ruling.
+// named returns c with "unconfirmed " or "noise " before its name if the group has that ruling, and otherwise c as it is.
 func (g *Group) named(c cause.Cause) cause.Cause {
 	ruled := *g
 	ruled.Kind = c.Kind
@@ -178,7 +179,8 @@ func (g *Group) named(c cause.Cause) cause.Cause {
 	return c
 }
 
-// key identifies a group. It includes the ruling, because the cause of a stored group may lack the prefix that shows the ruling.
+// key identifies a group by its ruling and its bug id or cause. The cause alone is not enough: in a group that was read from disk, it may lack the
+// prefix "unconfirmed " or "noise ".
 func (g *Group) key() string { return fmt.Sprint(g.ruling(), cmp.Or(g.BugID, g.Cause)) }
 
 // folder returns the name of the group's directory, given its cause c. The cause alone is not enough: a new failure may have the same cause as an
@@ -203,5 +205,6 @@ func (g *Group) Severity() cause.Severity {
 	return cause.SeverityOf(strings.Replace(g.Cause, unconfirmedWord, "", 1))
 }
 
-// Public reports whether a run with a reference may publish the group's failure.
+// Public reports whether the group's failure may be shown in a public log, in a run that has a reference. A failure that may be in a released build
+// could be a vulnerability, and is not public.
 func (g *Group) Public() bool { return judge.Public(g.Outcome(), refkind.Trusted, g.ReferenceFailed) }

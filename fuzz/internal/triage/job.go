@@ -15,10 +15,11 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
-// This file is the path of every [subject.Input] from its failure to its group: screen, prove, reduce and file.
+// This file has the steps that every failure of a [subject.Input] goes through: it is compared with the known bugs (screen), confirmed (prove),
+// reduced, and filed in a [Group].
 
 // rules are the parts of triage that differ between kinds of input. A trace or a schedule can only fail, a case can also differ from the reference,
-// and a sheet arrives with its ruling.
+// and a step of a sheet has been ruled on before it gets here.
 type rules interface {
 	// prove has the judge try a failure, unless reruns could not change its outcome.
 	prove(context.Context, *subject.Failure) proof
@@ -46,9 +47,9 @@ type job struct {
 	// probably that bug.
 	screened []*tracker.Bug
 	likely   bool
-	// announced is set if the known bug that the failure probably is was reported by an earlier campaign.
+	// announced is set if the failure is probably a known bug, and an earlier campaign has reported that bug.
 	announced bool
-	// hasResisted is set if this campaign has failed to reduce a failure with the same signature. Another try is then not worth a pause.
+	// hasResisted is set if this campaign has failed to reduce a failure with the same signature. Another try is then not worth pausing the search.
 	hasResisted bool
 	// others waits for the jobs of the crashes that come up on the way. err is the first error of any of these jobs.
 	others *sync.WaitGroup
@@ -68,8 +69,8 @@ func (t *Triage) newJob(search context.Context, format subject.Format, origin Ca
 	return j
 }
 
-// sidesRace reports whether the input leaves its timing open, and there is a live reference. Either side may then hit a race that the other misses on
-// the same input.
+// sidesRace reports whether the input does not fix the timing of its steps, as in a schedule, and there is a live reference. Either side may then hit
+// a race that the other misses on the same input.
 func (j *job) sidesRace() bool { return j.format.LooseTiming && j.format.Reference.IsLive() }
 
 func (j *job) fail(err error) {
@@ -111,7 +112,7 @@ func (j *job) triage(ctx context.Context, f *subject.Failure) *Group {
 	}
 	entry, _ := j.failures.reported.Load(f.Signature)
 	earlier, _ := entry.(*reported)
-	if f.Shared != "" { // the same symptom may be new on another input
+	if f.Shared != "" { // the reference has this failure too, while the same symptom may be new on another input
 		earlier = nil
 	}
 	if earlier != nil && !j.isDue() {

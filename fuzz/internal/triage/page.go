@@ -18,10 +18,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/packettext"
 )
 
-// mustSurvive is the expected behavior that the page of a failure states.
+// mustSurvive is the expected behavior that the bug report for a failure states.
 const mustSurvive = "The server keeps running and answering, and its state stays consistent."
 
-// pageOf shows the steps of a finding with the target's answers.
+// pageOf builds the bug report for a finding, which shows its steps with the target's answers.
 func pageOf(f *finding) *bugpage.Page {
 	p := &bugpage.Page{
 		Setup:    "Each step 'node' starts a server with cluster-enabled yes. A 'puppet' is a scripted peer on the cluster bus.",
@@ -116,7 +116,7 @@ func stackIn(log string) string {
 	return ""
 }
 
-// plainBug makes a bug for the collection from an investigation that brings none, using its first file and its logs.
+// plainBug makes a bug for the campaign's collection if [Investigation].Bug is nil. It uses the investigation's first file and its logs.
 func (t *Triage) plainBug(ca cause.Cause, found *Investigation) *tracker.Bug {
 	b := new(tracker.Bug)
 	if text := found.Files[0].Data; tracker.KindOf(text) != "" && !strings.HasSuffix(found.Files[0].Name, ".log") {

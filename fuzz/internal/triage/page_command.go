@@ -42,7 +42,7 @@ func (t *Triage) addCommand(b *tracker.Bug) {
 		b.Page.Replay = bugpage.Command(b.Kind.File(), flags...)
 		return
 	}
-	// Without --new, the bug counts whatever the reference does.
+	// The command leaves out --new, so that the replay shows the bug whatever the reference does.
 	flags = append(flags, slices.DeleteFunc(others, func(word string) bool { return word == "--new" })...)
 	switch {
 	case mixesServers.Match(b.Text):

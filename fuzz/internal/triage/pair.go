@@ -24,10 +24,10 @@ import (
 type Pair struct {
 	cfg       runner.Config
 	baseline  *baseline.Baseline
-	confirmed sync.Map // by the key of a cause
+	confirmed sync.Map // the confirmed differences, by the key of their cause
 
 	mu      sync.Mutex
-	longest time.Duration // of the sheets so far
+	longest time.Duration // the longest time that a sheet has taken so far
 }
 
 // NewPair takes the sides and their features from cfg. b may be nil, and unrecorded is [Options].Unrecorded.
@@ -48,7 +48,7 @@ func NewPair(cfg runner.Config, b *baseline.Baseline, unrecorded bool) *Pair {
 	return &Pair{cfg: cfg, baseline: b}
 }
 
-// judged is what a [Pair] has ruled on the last step of a candidate's result.
+// judged is the ruling of a [Pair] on the last step of a candidate's result.
 type judged struct {
 	*Pair
 	cause   named
@@ -89,7 +89,7 @@ func (p *Pair) Judge(ctx context.Context, c *scenario.Case, seed uint64) (counts
 			counts.Steps.Add(o, -1)
 		}
 	}
-	if fails(res.End) { // another run has shown it
+	if fails(res.End) { // a run other than res has shown this outcome
 		counts.Steps.Add(res.End, 1)
 	}
 	return counts, found
@@ -137,7 +137,7 @@ func (j *judged) shownIn(c *scenario.Case, res *verdict.Result) *verdict.Result 
 	return nil
 }
 
-// sheetRules are the [rules] for the candidates of a [Pair], which have had their trial.
+// sheetRules implements [rules] for the candidates that a [Pair] has found in a sheet. They have had their trial already.
 type sheetRules struct{ caseRules }
 
 func (j sheetRules) differs() bool {

@@ -11,7 +11,7 @@ import (
 // A failure that may be new in one of two builds takes dozens of reruns, and decides the exit code. So its fuzzer pauses the search during the trial.
 // The search also pauses for the reduction of a bug that is about to be announced.
 
-// pauseLog records the calls of [PauseSearch] for one source.
+// pauseLog records the calls of [PauseSearch] for one fuzzer.
 type pauseLog struct {
 	// active counts the pauses that have not ended, and since is when that count last rose from zero.
 	active int

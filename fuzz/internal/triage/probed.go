@@ -19,7 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
-// This file turns what the probe of the clock has found into candidates.
+// This file turns the failures that come up in the probe for virtual time into candidates for triage.
 
 // Pending keeps the candidates from before an engine's first episode, until an episode reports them. It is safe for concurrent use.
 type Pending struct {
@@ -51,7 +51,8 @@ type ProbeInput struct {
 	Steps        int
 }
 
-// AddProbe stores a candidate if the probe of the clock has blamed the target, or if the target has stalled on the probe's input.
+// AddProbe stores a candidate if the probe for virtual time has failed and blames the target, or if the target has stalled on the
+// probe's input.
 func (p *Pending) AddProbe(got virtual.Probed, in ProbeInput) {
 	t := &turnless{ProbeInput: in, why: got.Target, duty: judge.TakeTurns, began: time.Now()}
 	if !got.Blamed {
@@ -62,7 +63,7 @@ func (p *Pending) AddProbe(got virtual.Probed, in ProbeInput) {
 	}
 }
 
-// turnless is a [Subject]: a target that has failed every round of the probe of the clock.
+// turnless is a [Subject]: a target that cannot run in virtual time, because it has failed every round of the probe for that.
 type turnless struct {
 	ProbeInput
 	why   error

@@ -34,15 +34,16 @@ type task struct {
 	// inherited is set if the task's input triggers a known bug of Redis. Such a task runs after the others.
 	inherited bool
 	severity  cause.Severity
-	// run does the work. backlog is the number of other keys among the source's waiting tasks, by which the task shortens its reduction.
+	// run does the work. backlog is how many different other keys the fuzzer's waiting tasks have. The larger it is, the less time the task gives
+	// its reduction.
 	run func(backlog int)
 }
 
 const (
-	// maxWaiting is how many tasks of a source may wait before its engine blocks.
+	// maxWaiting is how many tasks of one fuzzer may wait before that fuzzer blocks.
 	maxWaiting = 256
-	// A source shares the machine with tasks left from earlier turns. It gets more workers only while the total is below sharedWorkers times its own
-	// limit.
+	// A fuzzer's [Source] shares the machine with the tasks that earlier fuzzers have left in the queue. It gets another worker only while the queue
+	// has fewer than sharedWorkers times its own limit.
 	sharedWorkers = 2
 )
 
@@ -53,7 +54,7 @@ func NewQueue() *Queue {
 	return q
 }
 
-// before puts the target's own faults ahead of those that Redis has too, and otherwise the most severe first.
+// before reports whether t runs before other. Tasks that trigger a known bug of Redis come last, and otherwise the most severe comes first.
 func (t *task) before(other *task) bool {
 	if t.inherited != other.inherited {
 		return other.inherited

@@ -17,7 +17,8 @@ import (
 type reruns struct {
 	input subject.Repeatable
 	plan  confirm.Plan
-	// ofReference is set if the reference is accused, so that the controls run on the target.
+	// ofReference is set if it is the reference that has failed. The runs of the other side alone (the controls) then go to the
+	// target.
 	ofReference bool
 	// mayEndEarly is set if a run can end before the place of the failure. Such a run is no evidence that its side survives the input.
 	mayEndEarly bool

@@ -64,8 +64,8 @@ func (t *Triage) rejudge(g *Group) {
 	t.applyBaseline(g, []verdict.Cause{{Key: key, General: g.General, Title: g.Title}})
 }
 
-// excuseBug marks a group as known if it matches a known bug of the reference. If the reference's build was never recorded, the target must first have
-// been tried on the same input.
+// excuseBug marks a group as known if it matches a known bug of the reference. If the reference is not one of the builds whose answers were recorded,
+// that holds only once the target has been tried on the same input.
 func (t *Triage) excuseBug(g *Group) {
 	if g.Bug != "" && !(t.opts.Unrecorded && g.Ruling == outcome.ReferenceFails) {
 		g.Known = knownBug + g.Bug

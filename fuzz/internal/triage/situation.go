@@ -9,17 +9,19 @@ import (
 
 // This file finds the row of a failure in the table of package confirm, which says how the failure is confirmed.
 
-// planFor returns the plan for a case or a stray failure. Those run in real time, on the campaign's own drivers.
+// planFor returns the plan for a case or a stray failure, which is one that no engine has reported, such as a crash in a probe. Both run
+// in real time, on the campaign's own drivers.
 func (t *Triage) planFor(in confirm.Input, class confirm.Class) confirm.Plan {
 	return confirm.Situation{Input: in, Reference: t.reference, Class: class}.Plan()
 }
 
-// planFor returns the plan for what a stream has shown.
+// planFor returns the plan for confirming a failure or a difference in a stream: who reruns the stream, and how often.
 func (s Stream) planFor(in confirm.Input, class confirm.Class) confirm.Plan {
 	return confirm.Situation{Input: in, Reference: s.Reference, Class: class}.Plan()
 }
 
-// situationOf describes the failure of a trace or a schedule.
+// situationOf classifies the failure of a trace or a schedule by input, reference, clock and class, which select its plan in package
+// confirm.
 func (j *job) situationOf(f *subject.Failure) confirm.Situation {
 	s := confirm.Situation{Input: confirm.Trace, Reference: j.inputReference(), Class: classOfFailure(f.Cause.Kind)}
 	switch {
@@ -50,7 +52,8 @@ func (j *job) inputReference() refkind.Kind {
 	return refkind.OfLive(j.reference == refkind.OtherBuild)
 }
 
-// classOfKind returns the class of a cause in a case.
+// classOfKind returns the class under which package confirm looks up a cause in a case, such as a difference or a failure of the
+// reference.
 func classOfKind(k Kind) confirm.Class {
 	switch {
 	case k.OfOracle():

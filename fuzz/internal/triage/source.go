@@ -71,7 +71,7 @@ func (s *Source) Submit(ctx, search context.Context, c Candidate, filed func(kno
 	}
 	t := &task{source: s, key: c.Text(), inherited: c.Inherited() != "", severity: c.Severity()}
 	if f := c.Failure; f != nil {
-		t.concurrent = isProbablyOld(f) // it needs its own trial, whatever becomes of the others
+		t.concurrent = isProbablyOld(f) // a probably old failure needs its own trial, whatever becomes of the others
 		t.isEpisode = f.Engine.Format().Reruns == 0
 	}
 	t.run = func(backlog int) {
@@ -125,8 +125,8 @@ func (s *Source) await(ctx context.Context, ready func() bool) {
 	s.queue.updateWhen(func() bool { return ready() || ctx.Err() != nil }, func() {})
 }
 
-// hasBacklog reports whether triage has fallen behind: a task finds no worker, or too many tasks wait for another with the same key. Those count only
-// once a task with their key has finished, because until then they will probably turn out to be mere hits.
+// hasBacklog reports whether triage has fallen behind: a task finds no worker, or too many tasks wait for another with the same key. The latter count
+// only once a task with their key has finished, because until then they will probably turn out to be repeats that need no trial.
 func (s *Source) hasBacklog() bool {
 	inLine := 0
 	for _, t := range s.queue.waitingOf(s) {

@@ -41,7 +41,8 @@ func HangOfBoth(inGate bool) *Answer {
 	return &Answer{OnBoth: true}
 }
 
-// Unchecked counts the checks that an engine has left out, because it has seen the reference violate their policy.
+// Unchecked returns the tally for n checks that an engine has left out. Some checks, such as the spacing of votes, are policies that a correct server
+// may do without, so they are dropped once the reference has broken them.
 func Unchecked(n int) outcome.Tally { return judge.Unchecked(n) }
 
 // Solo is how a run of one side alone has ended.
@@ -91,7 +92,7 @@ func (s Stream) ExamineFailure(ctx context.Context, r register.Register, f Strea
 	if answer.IsInherited() {
 		return answer, false
 	}
-	if f.Compared { // the stream lacks the queries of the comparison, so surviving it proves nothing
+	if f.Compared { // a rerun lacks the queries that compared the sides, so surviving it proves nothing
 		answer = nil
 	}
 	if answer == nil || answer.Reference == "" { // otherwise the reduced case may yet turn out to be inherited
@@ -127,7 +128,7 @@ func (s Stream) tryFailure(ctx context.Context, r register.Register, f StreamFai
 	if trial.Outcome() == outcome.Unasked || trial.Ruling == judge.Unconfirmed {
 		return nil
 	}
-	if trial.Ruling == judge.Inherited { // triage may only count it under another name
+	if trial.Ruling == judge.Inherited { // enter it now, since triage may only count it under another name
 		judge.Enter(r, f.Signature, trial.Outcome())
 	}
 	return &Answer{Tally: trial.Tally, Reference: trial.OfOtherSide(), Trials: trial.Saved()}
@@ -139,8 +140,9 @@ func SeenOnBoth(own cause.Cause) *Answer {
 	return &Answer{Tally: seenOnBoth(failure.Invariant(own.Core)).Tally}
 }
 
-// ExamineDifference reruns a stream in which the answers target and reference differ. It returns nil unless the reference sometimes gives the target's
-// answer too. vanished is set if a complete trial has never shown the difference again. parallel is how many runs may go on at once.
+// ExamineDifference reruns a stream in which the sides have given the different answers target and reference. It returns nil unless the reference
+// sometimes gives the target's answer too. vanished is set if a complete trial has never shown the difference again. parallel is how many runs may go
+// on at once.
 func (s Stream) ExamineDifference(ctx context.Context, target, reference []string, parallel int) (_ *Answer, vanished bool) {
 	plan := s.planFor(confirm.Packets, confirm.Difference)
 	in := reruns{input: s.Input, plan: plan}.forJudge()

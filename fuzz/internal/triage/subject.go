@@ -17,9 +17,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Subject is a candidate that has no input to run again, such as a series of measurements. It is grouped and saved like any other.
+// Subject is a possible finding that has no input to run again, such as a series of measurements. It is grouped and saved like any other.
 type Subject interface {
-	// Cause names the fault.
+	// Cause names what has gone wrong.
 	Cause() cause.Cause
 	// Investigate reruns the subject at least the given number of times. It stops reducing when the context reducing ends, and returns what it has so
 	// far when ctx ends.
@@ -28,7 +28,7 @@ type Subject interface {
 
 // Investigation is the result of [Subject.Investigate].
 type Investigation struct {
-	// Group has the counts from [Ruled] and the ruling from [Group.Rule], and its Steps, Reduction and Bug are set. Triage fills in the rest.
+	// Group must have the counts from [Ruled], the ruling from [Group.Rule], and the fields Steps, Reduction and Bug. Triage fills in the rest.
 	Group Group
 	// Result is the entry for the campaign's log.
 	Result *verdict.Result
@@ -55,7 +55,7 @@ func resultOf(c cause.Cause, input [sha256.Size]byte, began time.Time) *verdict.
 // Conclude is [judge.Conclude] for the packages of the engines, which may not import the judge.
 func Conclude(res *verdict.Result, p outcome.Policy) { judge.Conclude(res, p) }
 
-// addSubject investigates a subject.
+// addSubject has a [Subject] rerun itself, and files the result.
 func (t *Triage) addSubject(ctx context.Context, c Candidate) (*Group, error) {
 	reducing, stop := until(ctx, t.reducing)
 	defer stop()
@@ -100,7 +100,7 @@ func (t *Triage) shorten(g *Group, found *Investigation) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	later := &found.Group
-	// The log already has the group's replay command, so that file must remain.
+	// The log has printed the group's replay command already, so the new files must include the file that this command names.
 	hasFile := slices.ContainsFunc(found.Files, func(f evidence.File) bool { return f.Name == filepath.Base(g.Path) })
 	lessReliable := later.Confirmed == 0 || later.Confirmed*g.Times < g.Confirmed*later.Times
 	noImprovement := 2*later.Steps > g.Steps || lessReliable

@@ -14,9 +14,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// This file connects groups with the campaign's collection of bugs.
+// This file files the findings of triage in the campaign's collection of bugs, and matches them with the bugs that are there.
 
-// Bench returns the replayer for the reproducers of the campaign's engine.
+// Bench returns the replayer that runs the reproducers of stored bugs for the campaign's engine.
 func (t *Triage) Bench() tracker.Replayer {
 	if t.opts.Bench != nil {
 		return t.opts.Bench
@@ -27,7 +27,8 @@ func (t *Triage) Bench() tracker.Replayer {
 	return caseReplayer{t}
 }
 
-// enterKnown records in the register which failures in a replay are those of a filed bug. Any other crash is left to [Triage.Close].
+// enterKnown records in the run's register of failures which failures in a replay are those of a filed bug. Any other crash is left to
+// [Triage.Close].
 func enterKnown(r register.Register, b *tracker.Bug, failures []*tracker.Bug) {
 	for _, got := range failures {
 		if tracker.IsFiled(b) && got.Signature != "" && b.IsShownBy(got) {
@@ -56,13 +57,13 @@ const onlyListed = "--failures-only lists changed answers"
 
 func (t *Triage) onlyLists(k Kind) bool { return t.opts.FailuresOnly && k == Divergence }
 
-// counts reports whether a group is a confirmed fault of the target that fails the campaign.
+// counts reports whether a group fails the campaign, because it is a confirmed failure or difference of the target.
 func (t *Triage) counts(g *Group) bool {
 	return t.reference.ExitPolicy().Exit(g.Outcome()) == outcome.ExitDifferent && !g.Kind.OfOracle()
 }
 
-// track gives a group its page, and with --bugs files its bug in the collection, unless that is done already. A hit of an open bug is ruled a
-// duplicate. track returns the files that the bug adds to the group's folder.
+// track gives a group its bug report ([Group].Page), and with --bugs files its bug in the collection, unless that is done already. A hit of an open
+// bug is ruled a duplicate. track returns the files that the bug adds to the group's folder.
 func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 	if g.Kind.OfOracle() {
 		return nil
@@ -107,7 +108,8 @@ func (t *Triage) mayWaitForReduction() bool {
 	return t.bugs.IsStored() && t.reference != refkind.OtherBuild
 }
 
-// isFirstInherited reports whether a group is an old failure of the target that the campaign has not met before.
+// isFirstInherited reports whether a group is a failure of the server's process, other than a hang, that the reference has too, and that the campaign
+// has not met before.
 func (t *Triage) isFirstInherited(g *Group) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -146,10 +148,10 @@ func (t *Triage) isOpenBug(f *finding) bool {
 	return f.open != nil
 }
 
-// withTrigger returns a bug that was read from a file alone, with the trigger that its input shows.
+// withTrigger fills in the trigger of a bug that was only read from its file, by parsing the bug's input.
 func (t *Triage) withTrigger(b *tracker.Bug) *tracker.Bug {
 	if replayer := t.Bench(); b.Trigger == nil && replayer.Takes(b) {
-		read, _ := replayer.Read(t.running, b.Kind.File(), b) // the next review reports an error
+		read, _ := replayer.Read(t.running, b.Kind.File(), b) // the next review of the stored bugs reports an error
 		return cmp.Or(read, b)
 	}
 	return b

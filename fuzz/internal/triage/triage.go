@@ -98,13 +98,13 @@ type Candidate struct {
 	Subject Subject
 	// Mismatch, if not nil, also takes the place of Case. It is an episode in which two builds have answered differently.
 	Mismatch *answers.Mismatch
-	// job is set by [Triage.Screen].
+	// job is the state of triage for Failure, if [Triage.Screen] has begun to work on it.
 	job *job
 	// judged is the ruling of a [Pair], if the candidate comes from a sheet.
 	judged *judged
-	// seenOnce is set by [SeenOnce].
+	// seenOnce is set, by [SeenOnce], if no rerun of the engine's stream has shown the difference.
 	seenOnce bool
-	// waited counts the earlier runs of a failure that has waited for this campaign. [RetryUnclear] sets it.
+	// waited counts the earlier runs of a failure that an earlier campaign could not confirm, and has left for this one. [RetryUnclear] sets it.
 	waited register.Counts
 }
 
@@ -113,11 +113,11 @@ const SmallBudget = 8 * time.Second
 
 // Options configure a Triage.
 type Options struct {
-	// Oracle may be nil if every case is for the target alone.
+	// Oracle is the reference. It may be nil if every case is for the target alone.
 	Oracle, Target oracle.Driver
 	// Probed is what the target lacks. It is nil if it lacks nothing.
 	Probed *runner.Probed
-	// OnlyNew says that failures of the oracle do not count, so that no time is spent on confirming and reducing them.
+	// OnlyNew says that failures of the reference do not count, so that no time is spent on confirming and reducing them.
 	OnlyNew bool
 	// Unrecorded is set if the reference is not one of the builds that were recorded. The table of known bugs then names its failures, but excuses
 	// none without a run.
@@ -132,7 +132,7 @@ type Options struct {
 	Bench  tracker.Replayer
 	// Fuzzer and Build name the engine and the target for a bug's record and page.
 	Fuzzer, Build string
-	// Dir gets one directory per group. If it is empty, nothing is saved.
+	// Dir gets one directory for each [Group], that is, for each distinct bug. If it is empty, nothing is saved.
 	Dir string
 	// ReduceBudget limits the reduction of one finding. Zero means [reduce.DefaultBudget].
 	ReduceBudget time.Duration
@@ -140,7 +140,7 @@ type Options struct {
 	Parallel int
 	// Times is how often a case is run to confirm it. Zero means DefaultTimes.
 	Times int
-	// Quirks identifies findings that are known bugs of the oracle. It may be nil.
+	// Quirks identifies findings that are known bugs of the reference. It may be nil.
 	Quirks *quirks.List
 	// Known looks a cause up among the known differences. It may be nil.
 	Known func(c cause.Cause, target oracle.Identity) (reason string, ok bool)
@@ -160,7 +160,7 @@ type Options struct {
 // DefaultTimes is how often a reduced case is run to confirm it.
 const DefaultTimes = confirm.UsualRound
 
-// Triage collects candidates into groups. It is safe for concurrent use.
+// Triage collects candidates into groups, one [Group] for each bug. It is safe for concurrent use.
 type Triage struct {
 	changes      changes
 	reducing     context.Context // ends with StopReducing
@@ -173,7 +173,7 @@ type Triage struct {
 	reference refkind.Kind
 
 	announcing sync.Mutex // orders the calls of OnGroup
-	byText     sync.Map   // *seen by the text of a note or a cause
+	byText     sync.Map   // maps the text of a note or a cause to its *seen
 	register   register.Register
 	bugs       *tracker.Collection // Options.Bugs, or an in-memory collection
 	failures   failures
@@ -184,7 +184,7 @@ type Triage struct {
 	hits   map[*Group]map[int]int // since the start or Restore, by episode
 	saved  map[*Group]Group       // as finding.json has it
 	runs   int
-	budget time.Duration // of a reduction
+	budget time.Duration // the time limit of one reduction
 }
 
 // New makes an empty Triage.
@@ -275,7 +275,7 @@ func (c *Candidate) Inherited() string {
 	return c.Case.Header.RedisBug.Name
 }
 
-// isCaseOfItsRow reports whether the case is the one that the table of bugs has for the known bug that it triggers.
+// isCaseOfItsRow reports whether the case is the one that the table of known bugs has for the known bug that it triggers.
 func (c *Candidate) isCaseOfItsRow() bool {
 	row := bugs.Named(c.Inherited())
 	return row != nil && c.Case.Name() == row.Case
@@ -328,8 +328,8 @@ func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
 	return t.copy(g), err
 }
 
-// Reduce confirms and reduces one candidate without filing it. The returned case has the oracle's answers. It is an error if the case does
-// not fail.
+// Reduce confirms and reduces one candidate without filing it. The returned case has the reference's answers. It is an error if the case does not
+// fail.
 func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Case, error) {
 	original, err := prepare(c, "")
 	if err != nil {

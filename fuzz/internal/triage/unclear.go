@@ -11,21 +11,21 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// This file tries the failures again that an earlier campaign has left unconfirmed.
+// This file reruns the failures that an earlier campaign could not confirm, and has left waiting in the folder of --bugs.
 
-// unclearAtOnce is how many waiting failures are tried at once.
+// unclearAtOnce is how many unconfirmed failures of earlier campaigns are rerun at once.
 const unclearAtOnce = 4
 
-// sighter is a replayer whose failures can go through triage.
+// sighter is a replayer that can also turn the failure of a replay into a [Candidate] for triage.
 type sighter interface {
 	tracker.Replayer
 	// sight runs a reproducer, and returns its failure as a candidate, or nil. complete says that the run got far enough to show it.
 	sight(ctx context.Context, b *tracker.Bug, attempt int) (_ *Candidate, complete bool)
 }
 
-// RetryUnclear reruns the unconfirmed failures that wait in the collection, until ctx ends. A failure that shows again is passed to submit with its
-// runs so far, and submit must call filed once triage has finished with it. RetryUnclear returns the outcomes of the other failures. Each failure has
-// an open entry in entries until it has an outcome.
+// RetryUnclear reruns the unconfirmed failures that earlier campaigns have left in the collection of bugs, until ctx ends. A failure that shows again
+// is passed to submit with its runs so far, and submit must call filed once triage has finished with it. RetryUnclear returns the outcomes of the
+// other failures. Each failure is listed as open in entries, the run's list of unfinished work, until it has an outcome.
 func RetryUnclear(ctx context.Context, t *Triage, entries *register.Entries, submit func(c Candidate, filed func())) (others outcome.Tally) {
 	replayer, ok := t.Bench().(sighter)
 	if !ok {
@@ -67,8 +67,8 @@ func entryOf(u tracker.Unclear) register.Entry {
 	return register.Entry{Kind: register.KindWaiting, Input: u.Folder}
 }
 
-// retry gives a waiting input the runs that it has left, and returns its first failure, or nil. It counts in w the runs that complete without a
-// failure.
+// retry reruns the input of an unconfirmed failure from an earlier campaign, until it has had [judge.WaitingRuns] runs. It returns the first failure,
+// or nil. It counts in w the runs that complete without a failure.
 func retry(ctx context.Context, replayer sighter, u tracker.Unclear, w *judge.Wait) *Candidate {
 	for attempt := u.Passes; attempt < judge.WaitingRuns; attempt++ {
 		switch c, complete := replayer.sight(ctx, u.Bug, attempt); {
@@ -85,15 +85,16 @@ func retry(ctx context.Context, replayer sighter, u tracker.Unclear, w *judge.Wa
 	return nil
 }
 
-// sight replays a waiting input, and accepts any failure of that run: an unconfirmed bug may have another symptom each time, as with a corrupt heap. A
-// changed answer shows only when two builds are compared, so this replay never counts as complete for one.
+// sight replays the input of an unconfirmed failure from an earlier campaign, and accepts any failure of that run: an unconfirmed bug may have
+// another symptom each time, as with a corrupt heap. A changed answer shows only when two builds are compared, so this replay never counts as
+// complete for one.
 func (x inputReplayer) sight(ctx context.Context, b *tracker.Bug, attempt int) (_ *Candidate, complete bool) {
 	run, failures := x.show(ctx, b, attempt)
 	if failures == nil {
 		return nil, run.Complete && !b.IsAnswer()
 	}
 	c := &Candidate{Failure: run.Failures[max(0, slices.IndexFunc(failures, b.IsShownBy))], Seed: b.Seed}
-	if attempt == 0 && x.newJob(ctx, x.format, *c).situationOf(c.Failure).Plan().Reseeds { // its own seed only repeats the first run
+	if attempt == 0 && x.newJob(ctx, x.format, *c).situationOf(c.Failure).Plan().Reseeds { // the input's own seed only repeats the first run
 		return nil, true
 	}
 	return c, true

@@ -60,8 +60,8 @@ func (t *Triage) tryStray(row register.Row) judge.Trial {
 	return judge.TryRow(t.running, builds, row, plan.Policy(t.opts.Times))
 }
 
-// needsTrial reports whether a failure in the register could add anything to the result. A server's refusal to start can only if the other of two
-// builds does start. No failure can if a finding that looks the same already fails the campaign.
+// needsTrial reports whether a failure from the run's register of failures could add anything to the result. A server's refusal to start matters only
+// if the other of two builds does start. Any other failure matters unless a finding that looks the same already fails the campaign.
 func (t *Triage) needsTrial(row register.Row) bool {
 	if row.Signature.Refuses() {
 		return t.reference == refkind.OtherBuild && !t.register.Reference.Has(row.Signature)
@@ -95,7 +95,7 @@ func causeOf(row register.Row) cause.Cause {
 	return c
 }
 
-// saveRow files a failure from the register as a finding, with its trial.
+// saveRow files a failure that no engine has reported, and that only the run's register of failures has, as a finding with its trial.
 func (t *Triage) saveRow(row register.Row, trial judge.Trial) error {
 	if row.Signature.Refuses() && trial.Ruling == judge.Inherited {
 		return nil
