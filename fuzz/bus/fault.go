@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// explainFault does nothing unless the model has panicked or looped in the episode. It then attaches to that bug the case that leads the bundled node
-// to the same bug.
+// explainFault does nothing unless the model (the bundled node's core, which predicts what packets do) has panicked or looped in the episode. It then
+// attaches to that bug a case that leads the bundled node to the same bug.
 func (e *Engine) explainFault(ep *busgen.Episode) {
 	if ep.Fault == nil {
 		return
@@ -21,8 +21,8 @@ func (e *Engine) explainFault(ep *busgen.Episode) {
 	})
 }
 
-// followFault runs an episode on which the model has failed, and which therefore cannot be compared. The episode goes to the target alone. If the
-// target is the bundled node, it fails too, and that failure is reduced and avoided like any other.
+// followFault runs an episode on which the model (the bundled node's core) has panicked or looped, and which therefore cannot be compared. The
+// episode goes to the target alone. If the target is the bundled node, it fails too, and that failure is reduced and avoided like any other.
 func (e *Engine) followFault(ctx context.Context, ep *busgen.Episode) result {
 	e.explainFault(ep)
 	if _, limited := e.env.Target.(oracle.Limited); limited || len(e.solos) == 0 {

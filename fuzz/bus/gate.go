@@ -17,13 +17,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/portion"
 )
 
-// In a gate, an episode has a fixed amount of work: the packets of its seed, and its portion of the unsafe cases and of the tour, which sends every
-// known packet to a node in every role.
+// In a gate, an episode has a fixed amount of work: the packets that its seed generates, and its share of the unsafe cases and of the tour. The tour
+// sends every known packet to a node in every role, such as master or replica.
 
 // generatedInGate is the number of generated episodes that both sides get in each episode of a gate. Together they have about 5,000 packets.
 const generatedInGate = 8
 
-// gate is what an engine has only in a gate.
+// gate is the state that an engine needs only when it runs in a gate.
 type gate struct {
 	// episodes is the number of the gate's episodes in all shards together.
 	episodes uint64
@@ -34,8 +34,8 @@ type gate struct {
 	holds *quirks.List
 }
 
-// openGate prepares the engine for a gate. It leaves the known bugs of all servers out of the generated episodes, because the unsafe cases try those
-// bugs, although perhaps in another shard.
+// openGate prepares the engine for a gate. It keeps the packets that trigger a known bug of any server out of the generated episodes, because the
+// unsafe cases try those bugs, although perhaps in another shard.
 func (e *Engine) openGate(episodes uint64) error {
 	packets, err := e.quirks.Cases()
 	if err != nil {
@@ -98,8 +98,8 @@ func (e *Engine) beginInGate(ctx context.Context, b *batch) (wait func() (campai
 	}
 }
 
-// sendAlone runs a solo episode, which goes to the target alone. The gate's first episode also runs the sweep and the unsafe part of the packet
-// matrix. The safe part is among the gate's cases.
+// sendAlone runs an episode on the target alone. The gate's first episode also runs the sweep, which sends one packet for each rule by which a node
+// rejects packets, and the part of the packet matrix that is unsafe for Redis. The safe part is among the gate's cases.
 func (e *Engine) sendAlone(ctx context.Context, b *batch) (results []result) {
 	if len(e.solos) == 0 {
 		return nil
@@ -111,7 +111,8 @@ func (e *Engine) sendAlone(ctx context.Context, b *batch) (results []result) {
 	return append(results, e.runSolos(ctx, b, int(b.Index%2), 1)...)
 }
 
-// compareInGate runs the episode's legs of the tour, and its generated episodes, on both sides.
+// compareInGate runs on both sides the generated episodes of one episode of a gate, and its share of [busgen.Tour], which sends every known packet to
+// a node in every role.
 func (e *Engine) compareInGate(ctx context.Context, b *batch) []result {
 	legs := portion.Of(busgen.Tour(), b.Index, e.gate.episodes)
 	results := make([][]result, generatedInGate+len(legs))
@@ -126,12 +127,12 @@ func (e *Engine) compareInGate(ctx context.Context, b *batch) []result {
 	return slices.Concat(results...)
 }
 
-// maxSetbacks is the number of failures after which a leg or a sheet is given up. A regression that most packets show would otherwise cost seconds
-// for each packet.
+// maxSetbacks is the number of failures after which the rest of a [busgen.Leg] or of a sheet is skipped. A regression that most packets show would
+// otherwise cost seconds for each packet.
 const maxSetbacks = 8
 
-// travel runs one leg of the tour. Unlike the search, it does not avoid the triggers of earlier findings. It also goes on after a packet that ends an
-// episode, so that an old bug hides no other packet.
+// travel runs one leg of the tour: a list of known packets, from one sender to a node in one role. Unlike the search, it does not avoid the triggers
+// of earlier findings. It also goes on after a packet that ends an episode, so that an old bug hides no other packet.
 func (e *Engine) travel(ctx context.Context, b *batch, ln *lane, leg busgen.Leg) (results []result) {
 	o := e.compared(b.Seed)
 	o.Detour, o.Quirks = busgen.Detour{}, e.quirks
@@ -151,7 +152,7 @@ func (e *Engine) travel(ctx context.Context, b *batch, ln *lane, leg busgen.Leg)
 	return results
 }
 
-// generating returns the list whose holds apply to generated episodes.
+// generating returns the list that says which packets the generated episodes must leave out.
 func (e *Engine) generating() *quirks.List {
 	if e.gate != nil {
 		return e.gate.holds

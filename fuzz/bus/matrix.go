@@ -16,10 +16,11 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// This file decides which packets of the packet matrix go to which side. Which packets are unsafe is taken from the recording of Redis, never from
-// the model. Fuzz garbage sends none of them, because the matrix needs a handshake and CLUSTER NODES.
+// This file decides which packets of the packet matrix (the sheets in cases/packets) go to which side. The recorded answers of Redis say which
+// packets are unsafe; the model's prediction is never used for that. Fuzz garbage sends none of these packets, because the matrix needs a handshake
+// and CLUSTER NODES.
 
-// sendSafeMatrix compares the packets that Redis survives.
+// sendSafeMatrix sends both sides the packets of the packet matrix that Redis survives, and compares the answers.
 func (e *Engine) sendSafeMatrix(ctx context.Context, b *batch) []result {
 	if e.garbage {
 		return nil
@@ -41,7 +42,7 @@ func (e *Engine) sendSafeMatrix(ctx context.Context, b *batch) []result {
 
 // cannotCompareMatrix returns why the answers of the matrix would show nothing new, or "".
 func (e *Engine) cannotCompareMatrix() outcomes.Outcome {
-	lacksViews := e.gaps.uncounted && e.referenceKind() != refkind.OtherBuild // the link of every packet would seem to be lost
+	lacksViews := e.gaps.uncounted && e.referenceKind() != refkind.OtherBuild // without packet counts, every link would seem lost
 	switch {
 	case e.env.Baseline.Predates().Has(checks.PacketMatrix):
 		return outcomes.OldBaseline
@@ -51,8 +52,8 @@ func (e *Engine) cannotCompareMatrix() outcomes.Outcome {
 	return ""
 }
 
-// holdModelToRecording runs sheets on the model. Package twin makes a finding of each packet that the model judges otherwise than the recording. The
-// model runs after the servers, because a real node with the same bug shows that bug more plainly.
+// holdModelToRecording runs sheets on the model, which is the bundled node's core. Package twin makes a finding of each packet on which the model
+// disagrees with the recording of Redis. The model runs after the servers, because a real node with the same bug shows that bug more plainly.
 func holdModelToRecording(ctx context.Context, sheets []*scenario.Case) {
 	triage.AwaitVerdicts(ctx)
 	for _, sheet := range sheets {
@@ -91,11 +92,11 @@ func (e *Engine) sendUnsafeMatrix(ctx context.Context, b *batch, failed []string
 	return append(e.runSheets(ctx, b, withCheck(defined, sameAnswers)), e.compareUndefined(ctx, b, undefined)...)
 }
 
-// compareUndefined sends two builds the packets that make Redis read beyond their end. It demands of the target only as much as the reference itself
-// delivers; see [Engine.checkForUndefined].
+// compareUndefined sends two builds the packets that make Redis read beyond the packet's end. The target must survive them only if the reference
+// does, and answer alike only if the reference's own answers repeat; see [Engine.checkForUndefined].
 func (e *Engine) compareUndefined(ctx context.Context, b *batch, jobs []sheetJob) []result {
 	check, survives := e.checkForUndefined(ctx, jobs)
-	if !survives && ctx.Err() == nil { // the end of the time is no failure of the reference
+	if !survives && ctx.Err() == nil { // running out of time is not a failure of the reference
 		return []result{leftOut(outcomes.ReferenceStops, jobs...)}
 	}
 	return e.runSheets(ctx, b, withCheck(jobs, check))
@@ -127,7 +128,7 @@ func (e *Engine) checkForUndefined(ctx context.Context, jobs []sheetJob) (check 
 	return check, true
 }
 
-// withoutBugs takes the packets of some known bugs out of jobs, and returns them as jobs of their own.
+// withoutBugs splits jobs in two: taken has the packets that trigger the named known bugs, and rest has all other packets.
 func withoutBugs(jobs []sheetJob, names []string) (rest, taken []sheetJob) {
 	for _, job := range jobs {
 		kept, known := sheetJob{sheet: job.sheet, check: job.check}, sheetJob{sheet: job.sheet}
@@ -160,7 +161,7 @@ func leftOut(why outcomes.Outcome, jobs ...sheetJob) (r result) {
 	return r
 }
 
-// runSheets runs jobs in strict mode, and then in hardened mode if the target has that.
+// runSheets sends the packets of each job in strict mode, and again in hardened mode if the target is the bundled node.
 func (e *Engine) runSheets(ctx context.Context, b *batch, jobs []sheetJob) []result {
 	if feature.IsBundled(e.env.Target.Identity()) {
 		for _, job := range slices.Clone(jobs) {
@@ -169,7 +170,7 @@ func (e *Engine) runSheets(ctx context.Context, b *batch, jobs []sheetJob) []res
 		}
 	}
 	results := make([]result, len(jobs))
-	for i := range jobs { // in case the campaign ends first
+	for i := range jobs { // each job counts as stopped until it has run, in case the campaign ends first
 		results[i] = leftOut(outcomes.Stopped, jobs[i])
 	}
 	forEach(ctx, make([]struct{}, e.parallel), len(jobs), func(_ struct{}, i int) { results[i] = e.runSheet(ctx, b, jobs[i]) })

@@ -16,7 +16,7 @@ import (
 
 // This file runs the packets of one sheet of the matrix, and reports what they show.
 
-// sheetCheck is what the packets of a job demand.
+// sheetCheck says what is checked when the packets of a [sheetJob] are sent: that the servers survive, or also that they answer alike.
 type sheetCheck int
 
 const (
@@ -27,7 +27,7 @@ const (
 	sameAnswers
 )
 
-// sheetJob is some packets of a sheet, in one mode.
+// sheetJob is a selection of one sheet's packets, to be sent in strict or in hardened mode.
 type sheetJob struct {
 	sheet    *scenario.Case
 	packets  []*scenario.Step
@@ -73,7 +73,7 @@ func (e *Engine) sheetConfig(sheet *scenario.Case, check sheetCheck) runner.Conf
 	return cfg
 }
 
-// runSheet runs a job. After a packet that ends the case, it goes on with new servers, so that an old bug hides no other packet.
+// runSheet sends the packets of a job. After a packet that ends the case, it goes on with new servers, so that an old bug hides no other packet.
 func (e *Engine) runSheet(ctx context.Context, b *batch, job sheetJob) (r result) {
 	rest := e.withoutHeld(job, &r)
 	for setbacks := 0; len(rest) > 0 && setbacks <= maxSetbacks; setbacks++ {
@@ -113,7 +113,8 @@ func equalOnes(packets []*scenario.Step, res *verdict.Result) []*scenario.Step {
 	})
 }
 
-// whyUnreached returns the outcome of the packets that a case without a finding has not sent.
+// whyUnreached returns how to count the packets that a case has not sent although it found nothing: as a failure of the harness if there was one,
+// and otherwise as unavailable.
 func whyUnreached(res *verdict.Result) outcomes.Outcome {
 	if _, failed := cause.HarnessFailed(res); failed {
 		return outcomes.Harness

@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 )
 
-// holdUnreplicated removes and counts the mutants in which a known bug may keep a write from the reference's replica. A correct target's replica
-// would get that write, and so would seem to differ.
+// holdUnreplicated removes and counts the mutated cases in which a known bug may keep a write from the reference's replica. A correct target's
+// replica would get that write, and so would seem to differ.
 func holdUnreplicated(chains []*caserun.Chain, reference bugs.Detectors) []*caserun.Chain {
 	for _, ch := range chains {
 		ch.Mutants = slices.DeleteFunc(ch.Mutants, func(c *scenario.Case) bool {
@@ -26,7 +26,7 @@ func holdUnreplicated(chains []*caserun.Chain, reference bugs.Detectors) []*case
 }
 
 // missedByReplica returns the known bug by which a replica in the case may miss a write, or "". It ignores the bug that empty consumers are not
-// replicated, whose predicate matches every read by a consumer. That bug's row in the table accepts the difference instead.
+// replicated, whose predicate matches every read by a consumer. That bug's row in the table of known bugs accepts the difference instead.
 func missedByReplica(c *scenario.Case, reference bugs.Detectors) string {
 	steps := c.StepList()
 	if len(caserun.ActorsOf(c, "node")) < 2 || !slices.ContainsFunc(steps, makesReplica) {

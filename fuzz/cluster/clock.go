@@ -20,8 +20,8 @@ import (
 
 // This file chooses between real and virtual time.
 
-// chooseMeans decides which means the generated schedules may use, such as virtual time and new addresses. For the user's own schedule, it decides
-// the clock.
+// chooseMeans decides what the generated schedules may use, such as virtual time and new addresses for nodes. For a schedule that the user has given,
+// it decides between real and virtual time.
 func (e *Engine) chooseMeans(ctx context.Context, env campaign.Env) error {
 	choice, given := clock.Chosen(ctx), e.opts.Schedule
 	isOld := env.Baseline.Predates().Has(checks.Storms)
@@ -48,7 +48,8 @@ func (e *Engine) chooseMeans(ctx context.Context, env campaign.Env) error {
 	return ctx.Err()
 }
 
-// drawsIPs reports whether nodes that can move may also change their IP addresses. If not, it notes why.
+// drawsIPs reports whether generated schedules may give a restarted node a new IP address, and not only new ports. If the baseline or a server rules
+// that out, it adds the reason to e.LeftOut.
 func (e *Engine) drawsIPs(env campaign.Env) bool {
 	var why string
 	switch {
@@ -75,8 +76,8 @@ func (e *Engine) servers() (list []*live.Server) {
 	return list
 }
 
-// enableTurns probes the clock, and enables virtual time for the sides that support it. It returns why some server cannot run in virtual time, or nil
-// if all can.
+// enableTurns probes whether the servers can run in virtual time, and enables it for the sides that can. It returns why some server cannot run in
+// virtual time, or nil if all can.
 func (e *Engine) enableTurns(ctx context.Context) error {
 	pair := virtual.Pair{Target: e.forProbe(ctx, e.target.New), Kind: e.referenceKind, Required: true}
 	if e.oracle.New != nil && e.oracle.New != e.target.New {
@@ -99,8 +100,8 @@ func (e *Engine) enableTurns(ctx context.Context) error {
 	return got.Why()
 }
 
-// forProbe returns a server as the probe of the clock needs it. If the user or a saved schedule asks for virtual time, the probe only starts the
-// server, and does not check that runs repeat exactly.
+// forProbe describes a server for the probe that tests whether it can run in virtual time. If the user or a saved schedule asks for virtual time, the
+// probe only starts the server, and does not check that runs repeat exactly.
 func (e *Engine) forProbe(ctx context.Context, s *live.Server) *virtual.Build {
 	probe, side := live.ProbeSchedule(), live.Side{Old: s, New: s, Reference: s != e.target.New}
 	if given := e.opts.Schedule; clock.Chosen(ctx) == clock.Virtual || given != nil && !bytes.Equal(marshal(given), marshal(probe)) {

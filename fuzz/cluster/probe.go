@@ -36,7 +36,7 @@ func (e *Engine) validate(s *sim.Schedule) error {
 const needsOfIPs = "the cluster-announce-* directives and bind-source-addr on every server, and all of 127.0.0.0/8"
 
 // canMove reports whether the target's nodes can change their addresses, if the schedule says that they do. If the nodes have IP addresses of their
-// own, a cluster forms only when its links pass through the world, so every server must be able to announce an address.
+// own, a cluster forms only when its links pass through slotdiff's own network, so every server must be able to announce an address.
 func (e *Engine) canMove(s *sim.Schedule) bool {
 	if plan.ChangesIPs(&s.Setup) && slices.ContainsFunc(e.servers(), func(s *live.Server) bool { return !s.CanAnnounce() }) {
 		return false
@@ -53,7 +53,7 @@ func (e *Engine) probeBoth(ctx context.Context, env campaign.Env) error {
 	}
 	e.oracle, e.target = live.Side{Old: judge, New: judge, Reference: true}, live.Side{Old: judge, New: judge}
 	e.probeSpacing(ctx, env, env.Oracle)
-	e.lost = nil // what the reference cannot do is no lack of the target
+	e.lost = nil // the target need not support what the reference cannot do
 	if env.Target == env.Oracle {
 		return nil
 	}
@@ -91,8 +91,8 @@ func (e *Engine) probeOld(ctx context.Context) (err error) {
 	return nil
 }
 
-// probe finds out what a server supports, and removes the other faults from the plan. found has the server's features if they are already known, and
-// is otherwise nil.
+// probe finds out what a server supports, and removes from the plan the faults that cannot be injected into that server. found has the server's
+// features if they are already known, and is otherwise nil.
 func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Server) (s *live.Server, err error) {
 	if found == nil {
 		if found, err = feature.Of(ctx, d); err != nil {
@@ -108,7 +108,7 @@ func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Serv
 		if lost := faults & e.opts.Plan.Faults; lost != 0 {
 			e.LeftOut = append(e.LeftOut, fmt.Sprintf("%s faults for %s: %s", lost, d.Identity().Short(), why[faults]))
 			e.opts.Plan.Faults &^= lost
-			if s.Wants()&lost.Features() == 0 { // otherwise the feature is reported
+			if s.Wants()&lost.Features() == 0 { // otherwise the missing feature is reported instead
 				e.lost = append(e.lost, campaign.Lack{Cause: fmt.Sprintf("%s %s faults", verdict.Lacks, lost), Evidence: why[faults]})
 			}
 		}

@@ -10,7 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// inject sends the simulated node the introduction of a scene, and then a packet of the matrix, each on a new link.
+// inject performs an "inject" step on the simulated node. It sends the PING that introduces the step's made-up peers, and then the step's packet from
+// the packet matrix, each on a new link.
 func (s *simulation) inject(from *actor, st *scenario.Step) {
 	name, packet, err := packetmatrix.Of(st.Words[1:])
 	to := s.actors[name]
@@ -34,8 +35,8 @@ func (s *simulation) inject(from *actor, st *scenario.Step) {
 	}
 }
 
-// holdToRecording reports a bug if the core marks a packet of the matrix as unsafe although the recording of Redis calls it safe, or the reverse. The
-// fuzzers hold back whatever the core marks, so a core that marks too much would keep its own bugs from being tested.
+// holdToRecording reports a bug if the core marks a packet of the packet matrix as unsafe although the recording of Redis calls it safe, or the
+// reverse. The fuzzers hold back whatever the core marks, so a core that marks too much would keep its own bugs from being tested.
 func (s *simulation) holdToRecording(st *scenario.Step, marks []string, frame []byte) {
 	harm, listed := packetmatrix.Recorded(st)
 	if !listed || (harm == nil) == (marks == nil) {

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
-// This file compares the runs of one input under other seeds, so that package judge can tell a change in the target from noise.
+// This file compares the runs of one input under several seeds, so that package judge can tell a change in the target from noise.
 
 // Reruns has the runs of one input under further seeds. It compares an answer of two runs only once, however many differences that answer has.
 type Reruns struct {
@@ -91,14 +91,15 @@ func (r *Reruns) keepsValue(d Difference, run *Transcript) bool {
 	})
 }
 
-// encloses reports whether d is about an aggregate, such as an array, of which the part that other is about is a member. d then hides any difference
-// in that member.
+// encloses reports whether d is a difference in an aggregate, such as an array, and other is a difference in one of its members. d then hides any
+// difference in that member.
 func (d *Difference) encloses(other Difference) bool {
 	path, isPath := strings.CutSuffix(d.Part, "]")
 	return isPath && strings.HasPrefix(other.Part, path+" ")
 }
 
-// drift is the fraction of a gap between two numbers up to which another gap counts as mere drift, and not as the same symptom.
+// drift is the fraction up to which a gap between two numbers counts as slight. A gap that is at most this fraction of another gap is mere drift, and
+// not the same symptom.
 const drift = 1.0 / 8
 
 // resembles reports whether other has the same symptom as d. If only numbers differ, the symptom includes the direction and the scale of their gap:

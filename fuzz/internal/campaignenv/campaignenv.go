@@ -16,7 +16,8 @@ type Env struct {
 	// Turn is the fuzzer's turn in a combined campaign (campaign.SetUp). Source is the fuzzer's end of the triage queue (triage.PauseSearch). Both
 	// have the type any, because their real types belong to packages that import campaignenv. Only those packages read them.
 	Turn, Source any
-	// Overtime outlasts an episode by a few seconds, so that the reference can still be asked about a failure (campaign.Overtime).
+	// Overtime is a context that outlasts an episode by a few seconds, so that a failing input can still be tried on the reference
+	// (campaign.Overtime).
 	Overtime context.Context
 	// Deadlines is nil unless the campaign has a duration.
 	Deadlines *Deadlines

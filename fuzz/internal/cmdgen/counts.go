@@ -12,16 +12,17 @@ import (
 
 // This file makes the calls whose count, such as numkeys, does not match the arguments that follow it.
 
-// countMark prefixes the name of a count in the place of its value.
+// countMark begins the placeholder that stands for a count, such as numkeys, in a generated call. The name of the count follows it.
 const countMark = "\x00count"
 
 var countName = lazyre.New(`^num|(^|[-_])count$`)
 
-// listKeyword begins a count and that many values. The tables of vector sets have the keyword alone, and a single value after it.
+// listKeyword is the keyword that is followed by a count and that many values. The command tables of vector sets show no count, only the
+// keyword and a single value.
 const listKeyword = "VALUES"
 
-// markCounts finds the counts among the arguments of a command or of a block. An integer's name tells it from an index or a size. path names
-// the enclosing blocks.
+// markCounts finds the counts among the arguments of a command or of a block. Only its name distinguishes a count, such as numkeys, from an
+// index or a size. path names the enclosing blocks.
 func markCounts(args []arg, path string) {
 	for i := range args {
 		a, rest := &args[i], args[i+1:]
@@ -50,8 +51,8 @@ func areChoiceOfWords(args []arg) bool {
 	return len(args) >= repeats && !slices.ContainsFunc(args, func(a arg) bool { return a.kind != kindToken || !a.optional })
 }
 
-// wrongCounts returns the values that a count of n gets. A parser may add a position to it, double it, or cut it to 32 bits, so some of
-// them overflow there and some turn into n.
+// wrongCounts returns the wrong values to send for a count whose right value is n. A parser may add a position to the count, double it, or
+// cut it to 32 bits, so some of the values overflow in those steps, and some turn into n.
 func wrongCounts(n int64) (out []string) {
 	for _, count := range []int64{
 		math.MaxInt32, 0, -1, n - 1, n + 1,
@@ -63,8 +64,9 @@ func wrongCounts(n int64) (out []string) {
 	return append(out, strconv.FormatUint(1<<63, 10))
 }
 
-// wrongCountCalls returns, for each count of a command, the first call that has it with each wrong value. A command that may name an
-// address gets none, because a wrong count moves the arguments behind it.
+// wrongCountCalls returns calls of a command in which one count, such as numkeys, is wrong. For each count it takes the first call that has
+// it, and repeats that call with each wrong value. A command that may name a network address gets no calls, because a wrong count shifts the
+// later arguments, so another argument could be taken for the address.
 func (c *Command) wrongCountCalls() (out [][]string) {
 	if c.MayDial() {
 		return nil
@@ -92,7 +94,8 @@ func (c *Command) wrongCountCalls() (out [][]string) {
 	return out
 }
 
-// CountRow returns the row of wrong counts for two builds, with the kind of the command. It is nil if there are no calls.
+// CountRow returns the row of a sheet that calls the command with wrong counts, such as a wrong numkeys, for comparing two builds. It also
+// returns the kind of the command. The row is nil if there are no such calls.
 func (c *Command) CountRow() (kind string, r *matrix.Row) {
 	calls := c.wrongCountCalls()
 	if calls == nil {

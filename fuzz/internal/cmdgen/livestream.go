@@ -7,8 +7,8 @@ import (
 
 // This file adds the commands that a live server lists to the commands that generated streams send.
 
-// ForStreams returns the recorded catalog with the commands and options that a reference has gained. As in the matrix, the commands of modules
-// are left out.
+// ForStreams returns the recorded catalog of commands, extended by the commands and options that a live reference has gained, which c lists. As in
+// the matrix, the commands of modules are left out.
 func (c *Catalog) ForStreams() *Catalog {
 	var own []*Command
 	for _, name := range slices.Sorted(maps.Keys(c.ByName)) {

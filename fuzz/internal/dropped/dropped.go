@@ -1,5 +1,5 @@
-// Package dropped keeps a trace for each field in which two builds have differed, and which triage has ruled to be noise. The traces are in one folder
-// of a campaign, so a resumed campaign still has them.
+// Package dropped keeps a trace for each field in which two builds have differed, if triage has ruled that difference to be noise. The traces are in
+// one folder of a campaign, so a resumed campaign still has them.
 package dropped
 
 import (
@@ -31,8 +31,8 @@ const (
 // Traces maps the path of each file, relative to its campaign and with slashes, to its text.
 type Traces map[string][]byte
 
-// Of returns the traces of some differences. If [evidence.OmitsShipped], a file only names its field, because an unreduced trace may also trigger a
-// failure of a released build.
+// Of returns the traces of some differences. If failures of released builds must be withheld ([evidence.OmitsShipped]), a file only names its field,
+// because an unreduced trace may also trigger a failure of a released build.
 func Of(all []answers.Dropped) Traces {
 	traces := Traces{}
 	for _, d := range all {

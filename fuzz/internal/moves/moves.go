@@ -1,6 +1,6 @@
 // Package moves recognizes the inputs at which the bundled node's core recovers after a peer has moved to another address, while Redis does not
-// recover. The table of bugs has a row for each kind of such input. From such an input on, the core no longer predicts a server with that bug, so
-// fuzzers hold the input back.
+// recover. The table of known bugs has a row for each kind of such input. From such an input on, the core no longer predicts a server with that bug,
+// so fuzzers hold the input back.
 //
 // Invariant: a [Watch] checks the conditions of each row itself, and does not ask the core whether it has recovered. A core that departs from Redis
 // under other conditions is therefore still compared.
@@ -19,7 +19,8 @@ func IsBug(name string) bool {
 	return name == bugs.EpochOfAnotherNode || name == bugs.LostAddressStaysLost || name == bugs.ReplicaKeepsOldAddress
 }
 
-// Watch observes one core from its start.
+// Watch observes one instance of the bundled node's core from its start, to notice when it recovers from a peer's change of address and Redis would
+// not.
 type Watch struct {
 	lost []lostNode
 	// follows is the address that replication dials. It is zero on a master.

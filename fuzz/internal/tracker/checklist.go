@@ -20,15 +20,15 @@ import (
 // ChecklistID is the id of the checklist's bug.
 const ChecklistID = "known-bad-packets"
 
-// checklist has the result of each known bad packet that has been tried, by the name of its row.
+// checklist has the result of each known bad packet that has been tried, by the name of its row in the table of known bugs.
 type checklist struct {
 	lines map[string]line
-	// failsNow has the rows whose cases have failed in this campaign, confirmed or not. worse has the rows whose lines have got worse in this
-	// campaign.
+	// failsNow names the known bad packets whose cases have failed in this campaign, confirmed or not. worse names those whose lines on the checklist
+	// have got worse in this campaign.
 	failsNow, worse []string
 }
 
-// line is what a packet does to the server. since is the build on which that was first seen.
+// line is one packet's line on the checklist: the harm that the packet does to the server, and the build on which that was first seen.
 type line struct {
 	harm  harm
 	since string
@@ -59,13 +59,13 @@ func (b *Bug) harm() harm {
 // isCatalogedPacket reports whether a bug is one of the packets that are known to break Redis, and so most of its forks.
 func (b *Bug) isCatalogedPacket() bool { return b.Kind == Case && b.Row != "" }
 
-// failing returns the rows of the packets that break the server, in the order of their names. It leaves out the rows that only a later release of
-// slotdiff knows.
+// failing returns the sorted names of the known bad packets that break the server. It leaves out names that only a later release of slotdiff knows.
 func (l *checklist) failing() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.lines)), func(row string) bool { return l.lines[row].harm == survives || bugs.Named(row) == nil })
 }
 
-// FailingPackets returns the rows of the known bad packets that break the target, as far as a stored collection knows. c may be nil.
+// FailingPackets returns the names of the known bad packets that break the target, according to the checklist that is stored in the folder of --bugs.
+// c may be nil.
 func (c *Collection) FailingPackets() []string {
 	if !c.IsStored() {
 		return nil
@@ -75,8 +75,8 @@ func (c *Collection) FailingPackets() []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.checklist.failing(), c.checklist.failsNow))))
 }
 
-// TriedPacket notes the result of the case of a known bad packet. A failure changes the packet's line only later, once the failure is confirmed and
-// filed. c may be nil.
+// TriedPacket notes the result of the case of a known bad packet. A failure changes the packet's line on the checklist only later, once the failure
+// is confirmed and filed. c may be nil.
 func (c *Collection) TriedPacket(row string, passes bool) {
 	if !c.IsStored() {
 		return
@@ -97,7 +97,7 @@ func (c *Collection) TriedPacket(row string, passes bool) {
 }
 
 // isWorse reports whether a failure makes its line on the checklist worse. The effect of a packet that corrupts memory varies from run to run, so a
-// line that already fails gets worse only if the row's own case does more harm on another build.
+// line that already fails gets worse only if the packet's own case, from the table of known bugs, does more harm on another build.
 func (c *Collection) isWorse(found *Bug) bool {
 	was := c.checklist.lines[found.Row]
 	return was.harm == survives || found.OfTable && found.harm() > was.harm && !isSameBuild(was.since, c.build)
@@ -111,17 +111,17 @@ func (c *Collection) listing(found *Bug) *Bug {
 	return nil
 }
 
-// asDuplicate returns a copy of the checklist's bug with the status Open, so that a single listed failure does not fail the campaign. The checklist's
-// own bug does that, once.
+// asDuplicate returns a copy of the bug that stands for the whole checklist, with the status Open, so that a single failure on the checklist does not
+// fail the campaign. The original bug does that, once.
 func asDuplicate(b *Bug) *Bug {
 	open := *b
 	open.Status = Open
 	return &open
 }
 
-// belongsOnChecklist reports whether a failure is filed as a line of the checklist. A packet that breaks the server although its row's own case
-// passes does not belong there: it shows another bug or a partial fix, and needs its own reproducer. matched is the entry that is the [Same] as the
-// failure, or nil.
+// belongsOnChecklist reports whether a failure is filed as a line of the checklist. A packet that breaks the server although its own case in the
+// table of known bugs passes does not belong there: it shows another bug or a partial fix, and needs its own reproducer. matched is the stored bug
+// that is the [Same] as the failure, or nil.
 func (c *Collection) belongsOnChecklist(found *Bug, matched *entry) bool {
 	if !c.IsStored() || !found.isCatalogedPacket() || matched != nil && !found.OfTable {
 		return false
@@ -190,7 +190,7 @@ func (c *Collection) storeChecklist() {
 	c.err = cmp.Or(c.err, fileutil.Replace(filepath.Join(dir, PageFile), append(report.BugMarkdown(e.Described()), c.checklist.table()...)))
 }
 
-// page names the lines that have got worse in this campaign.
+// page returns the bug report for the checklist. It names the packets that newly break the server in this campaign, or that do more harm than before.
 func (l *checklist) page() *bugpage.Page {
 	p := &bugpage.Page{
 		Expected: "The server survives each packet that is known to break Redis.",

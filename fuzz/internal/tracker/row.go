@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
-// This file replays the reproducers in the table of bugs before a bug counts as fixed. A fuzzer's reproducer may have a second flaw, such as a bad
-// host name, for which a later build refuses the input although the bug is still there. The table's reproducers have only the trigger.
+// This file replays the reproducers in the table of known bugs before a bug counts as fixed. A fuzzer's reproducer may have a second flaw, such as a
+// bad host name, for which a later build refuses the input although the bug is still there. The table's reproducers have only the trigger.
 
 // packetCases returns the case of each known bad packet.
 var packetCases = sync.OnceValue(func() (all []*Bug) {
@@ -22,7 +22,7 @@ var packetCases = sync.OnceValue(func() (all []*Bug) {
 	}
 	cases, err := list.Cases()
 	if err != nil {
-		panic(err) // so are the cases
+		panic(err) // the cases are embedded too
 	}
 	for _, c := range cases {
 		b := OfText(scenario.Format(c))
@@ -32,8 +32,8 @@ var packetCases = sync.OnceValue(func() (all []*Bug) {
 	return all
 })
 
-// ofRow returns the reproducers that the table has for a bug. It returns only those of a kind, such as case or trace, that the bug's own reproducers
-// have, because the fuzzer that follows the bug cannot run other kinds.
+// ofRow returns the reproducers that the table of known bugs has for a bug. It returns only those of a kind, such as case or trace, that the bug's
+// own reproducers have, because the fuzzer that follows the bug cannot run other kinds.
 func (c *Collection) ofRow(main *entry) (found []*Bug) {
 	if main.Row == "" {
 		return nil
@@ -46,7 +46,8 @@ func (c *Collection) ofRow(main *entry) (found []*Bug) {
 	return found
 }
 
-// reviewRows replays the table's reproducers for each of the replayed bugs whose own reproducers all pass.
+// reviewRows is the last check before a replayed bug counts as fixed. If all of the bug's own reproducers pass, it also replays those that the table
+// of known bugs has for it.
 func (c *Collection) reviewRows(ctx context.Context, replayer Replayer, replayed []*entry) {
 	c.mu.Lock()
 	due := c.where(func(main *entry) bool {
@@ -63,8 +64,8 @@ func (c *Collection) reviewRows(ctx context.Context, replayer Replayer, replayed
 	})
 }
 
-// replayRow returns the first result that speaks against a fix. A server may lack what some of the reproducers need, so a fix needs only that one
-// reproducer passes and none fails.
+// replayRow replays the reproducers of one row in the table of known bugs, and returns the first result that speaks against a fix. A server may lack
+// what some of the reproducers need, so a fix needs only that one reproducer passes and none fails.
 func replayRow(ctx context.Context, replayer Replayer, reproducers []*Bug) (result Result) {
 	for _, b := range reproducers {
 		switch r := Replay(ctx, replayer, b, Effort{Times: judge.OftenEnough}); {
@@ -77,7 +78,8 @@ func replayRow(ctx context.Context, replayer Replayer, reproducers []*Bug) (resu
 	return result
 }
 
-// noteRow keeps a reproducer of the table that still fails, so that the bug's folder shows why it is open.
+// noteRow records the result of a bug's reproducers in the table of known bugs. It keeps one that still fails, so that the bug's folder shows why
+// the bug is open.
 func (c *Collection) noteRow(main *entry, r Result) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

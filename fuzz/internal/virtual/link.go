@@ -23,7 +23,7 @@ import (
 const (
 	// latency is the unit of delay. A segment on a healthy path takes one or two such units.
 	latency = 200 * time.Microsecond
-	// After a cut, each link resumes within the time of a retransmission.
+	// After a cut of the network ends, each link resumes within the time of one TCP retransmission.
 	retransmission = 200 * time.Millisecond
 	// keepAlive is how long a silent server takes to learn that its peer has lost a connection. It is far below Redis's default, which is longer than
 	// any run.
@@ -192,7 +192,7 @@ func (w *World) enqueueAt(due time.Time, l *link, side int, kind segmentKind, by
 // upTo draws a delay below limit. The delay depends only on the link's ends and the time, so that other traffic does not change it. It is a multiple
 // of latency, so that packets arrive together and their receivers need fewer turns.
 func (w *World) upTo(limit time.Duration, l *link, side int) time.Duration {
-	const timeBits = 44 // hours of nanoseconds
+	const timeBits = 44 // 44 bits of nanoseconds cover several hours
 	ends := int64(l.nodes[side].number<<10 | l.nodes[1-side].number<<2 | side<<1)
 	if l.isBus {
 		ends++

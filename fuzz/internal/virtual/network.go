@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// This file has the faults of a world that owns its servers' links. link.go carries their bytes.
+// This file has the network faults that a [World] can inject if it carries its servers' links itself. link.go carries their bytes.
 
-// Network makes a world own the links between its servers. Its functions are called between turns, and must not run the world.
+// Network makes a [World] carry the links between its servers itself, so that it can inject faults. Its functions are called between the servers'
+// turns, and must not run the world.
 type Network struct {
 	// OwnBus is set if the servers' bus is not Redis's. Its bytes are then passed on as they come.
 	OwnBus bool
@@ -72,11 +73,12 @@ func (n *Node) PowerOff() error {
 	return n.Kill()
 }
 
-// Front is a pair of addresses other than 127.0.0.1 that lead to the two ports of a node. The zero value stands for no front.
+// Front gives a node an IP address of its own: it is a pair of addresses other than 127.0.0.1 that lead to the node's client port and bus port. The
+// zero value stands for no front.
 type Front struct{ Client, Bus netip.AddrPort }
 
-// SetFront moves a node that is not running. The node gives up its old addresses at once, even if it has no power, and has the new front from its
-// next start.
+// SetFront gives new addresses to a node that is not running. The node gives up its old addresses at once, even if it has no power, and has the new
+// front from its next start.
 func (n *Node) SetFront(f Front) {
 	n.stopListening()
 	n.front = f

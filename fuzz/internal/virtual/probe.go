@@ -24,19 +24,19 @@ import (
 // Build is a server, together with the functions by which a fuzzer runs the probe's input on that server.
 type Build struct {
 	Driver oracle.Driver
-	// Hook is the server's topology hook, or empty.
+	// Hook is the shell command that gives the server a topology, or empty.
 	Hook      string
 	TurnLimit time.Duration
 	// Run runs the input in virtual time on servers of d, and returns all that it has observed. If the input fails a check, the error is an
 	// [*InputError]. Run is nil if the user or a saved input asks for virtual time: a server then only has to start.
 	Run func(ctx context.Context, d oracle.Driver, library string) (observed string, _ error)
-	// FailsInRealTime runs the input without the library, and reports whether a server stops there too. It passes a failure of the target on
-	// to triage.
+	// FailsInRealTime runs the input without the library that servers preload for virtual time, and reports whether a server stops there too. It
+	// passes a failure of the target on to triage.
 	FailsInRealTime func(context.Context) bool
 }
 
-// InputError says that the input of the probe has failed a check in virtual time. The library may be to blame, so the failure has not been entered in
-// the register.
+// InputError says that the input of the probe has failed a check in virtual time. The library that servers preload for virtual time may be to blame,
+// so the failure has not been entered in the run's register of failures.
 type InputError struct {
 	// Reason is one line, which is the same whenever the input fails in this way.
 	Reason    string
@@ -89,15 +89,15 @@ type Pair struct {
 	// Reference is nil if the campaign has no live reference.
 	Target, Reference *Build
 	Kind              refkind.Kind
-	// Required is set if it counts against the target that it cannot take turns while another build of it can.
+	// Required is set if the target is to blame when it cannot run in virtual time although another build of it can.
 	Required bool
 }
 
 // Probed is the result of [Pair.Probe].
 type Probed struct {
-	// Library is set if the target can take turns.
+	// Library is the path of the library to preload. It is set if the target can run in virtual time.
 	Library string
-	// Target and Reference say why that build cannot take turns. Each is nil if the build can.
+	// Target and Reference say why that build cannot run in virtual time. Each is nil if the build can.
 	Target, Reference error
 	// Blamed is set if the error in Target counts against the target, so that the campaign must not pass.
 	Blamed bool
@@ -105,17 +105,17 @@ type Probed struct {
 	kind refkind.Kind
 }
 
-// ProbeRounds is how often the target must fail the probe before it is said to be unable to take turns.
+// ProbeRounds is how often the target must fail the probe before it is said to be unable to run in virtual time.
 const ProbeRounds = 3
 
-// Probe probes both builds. The library behaves the same in every run, so a failure of the target that a later round does not show is the target's
-// own. That failure is reported, as is a failure that also shows in real time. Neither kind keeps the episodes from running in virtual time.
+// Probe probes both builds. The preloaded library behaves the same in every run, so a failure of the target that a later round does not show is the
+// target's own. That failure is reported, as is a failure that also shows in real time. Neither kind keeps the episodes from running in virtual time.
 func (p Pair) Probe(ctx context.Context) (got Probed) {
 	got.kind = p.Kind
 	library, err := p.Target.Probe(ctx)
 	if p.Reference != nil {
 		_, got.Reference = p.Reference.Probe(ctx)
-		p.Reference.failsWithoutLibrary(ctx, got.Reference) // enters the reference's failures in the register
+		p.Reference.failsWithoutLibrary(ctx, got.Reference) // records the reference's failures for the judge
 	}
 	if p.Target.failsWithoutLibrary(ctx, err) {
 		err = nil
@@ -132,7 +132,8 @@ func (p Pair) Probe(ctx context.Context) (got Probed) {
 	return got
 }
 
-// report passes on a failure in the probe that a later round has not shown. A stall at the start has no input, so it goes to the register.
+// report passes a failure in the probe on to triage, if a later round of the probe has not shown it. A stall while the server starts has no input to
+// rerun, so it is entered in the run's register of failures instead.
 func (b *Build) report(ctx context.Context, err error) {
 	if failed, ok := errors.AsType[*InputError](err); ok {
 		failed.Report()
@@ -144,7 +145,7 @@ func (b *Build) report(ctx context.Context, err error) {
 	}
 }
 
-// enterStall enters a hang or a stall in the register of d's build. It does nothing for any other error.
+// enterStall enters a hang or a stall in the register that records the failures of d's build. It does nothing for any other error.
 func enterStall(ctx context.Context, d oracle.Driver, err error) {
 	if IsHang(err, "") {
 		register.BuildOf(d).Add(ctx, failure.Hang, err.Error())
@@ -153,7 +154,7 @@ func enterStall(ctx context.Context, d oracle.Driver, err error) {
 	}
 }
 
-// Why puts the reasons of both builds into one error. It is nil if both can take turns.
+// Why puts the reasons of both builds into one error. It is nil if both can run in virtual time.
 func (p Probed) Why() error {
 	switch {
 	case p.Target != nil && p.Reference == nil && p.kind == refkind.OtherBuild:
@@ -182,7 +183,8 @@ func signatureOf(err error) failure.Signature {
 // stops reports whether a server has crashed, hung or stalled on the input of the probe.
 func stops(err error) bool { return signatureOf(err).Ended() || signatureOf(err).Halts() }
 
-// isFatal is like stops, but leaves out a stall. The library may cause a stall, so a stall proves nothing without another build to compare with.
+// isFatal reports whether a server has crashed or hung on the input of the probe. A stall does not count: the preloaded library may cause one, so it
+// proves nothing without another build to compare with.
 func isFatal(err error) bool { return stops(err) && signatureOf(err) != failure.Stall }
 
 // deservesRound reports whether the target's failure in the probe is serious enough to probe again, to see whether the failure repeats.
@@ -190,7 +192,8 @@ func (p Pair) deservesRound(ctx context.Context, target, reference error) bool {
 	return ctx.Err() == nil && (stops(target) || errors.Is(target, ErrStalled) || p.blames(ctx, target, reference))
 }
 
-// blames reports whether the target alone crashes or hangs in the probe, or alone keeps two builds in real time.
+// blames reports whether the result of the probe counts against the target. It does if only the target crashes or hangs. With p.Required, it also
+// does if the target should be able to run in virtual time, and cannot although the other of two builds can.
 func (p Pair) blames(ctx context.Context, target, reference error) bool {
 	switch {
 	case target == nil || ctx.Err() != nil:

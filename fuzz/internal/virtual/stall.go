@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
-// This file has the rule for a turn that does not end. All fuzzers follow it.
+// This file decides when a server that does not end its turn in virtual time counts as stalled or as hanging. All fuzzers follow this rule.
 
 // ErrStalled says that a server did not yield in time. The server may hang, or wait in a way that the library does not intercept.
 var ErrStalled = errors.New("a server does not end its turn")
@@ -39,7 +39,7 @@ func IsHang(err error, sought failure.Signature) bool {
 	return ok && stall.Loops
 }
 
-// busyFactor is how many times its limit a wait may last while the machine's load holds the process up.
+// busyFactor is the factor by which a wait may exceed its limit while the machine's load holds the process up.
 const busyFactor = 12
 
 // slowTurn tracks a turn that has lasted longer than one slice of real time. The process is sampled at the end of each slice.
@@ -50,7 +50,7 @@ type slowTurn struct {
 	took, asleep time.Duration
 	// first and last are the processor time of the process at the end of the first slice and of the latest.
 	first, last time.Duration
-	// readClock is the value of last when the process was last known to read a clock that stands still.
+	// readClock is the process's processor time when it was last known to read the virtual clock, which stands still during a turn.
 	readClock time.Duration
 }
 

@@ -27,7 +27,8 @@ func (w *World) Go(f func()) {
 	w.tasks = append(w.tasks, t)
 }
 
-// suspend is [World.RunUntil] for the current task.
+// suspend pauses the current task until done returns true or limit has passed, and returns done's result. It is what
+// [World.RunUntil] does inside a task.
 func (w *World) suspend(limit time.Duration, done func() bool) bool {
 	t := w.current
 	t.done, t.deadline = done, w.now.Add(limit)

@@ -10,13 +10,14 @@ import (
 // The model is the bundled node's core, with which the generator predicts what a packet does. It is also code under test, so it runs only under
 // package guard. This file handles its panics and loops.
 
-// onModel calls work under the guard, with a scheduler in the state before the episode's first op. It returns the model's bug, or nil.
+// onModel calls work with a scheduler in the state before the episode's first op. Package guard catches a panic or an endless loop of the model, and
+// onModel returns that bug, or nil.
 func (e *Episode) onModel(work func(*scheduler)) *guard.Bug {
 	return guard.Run(func(p *guard.Progress) { work(e.scheduler(p)) })
 }
 
-// breaksCodec reports whether the codec fails on the bytes of an op, or on a packet that they complete. The guard has then recorded that
-// finding, and the episode can go on without the op.
+// breaksCodec reports whether the bus codec panics or loops on the bytes of an op, or on a packet that they complete. Package guard has then
+// recorded that finding, and the episode can go on without the op.
 func (g *generator) breaksCodec(op *Op) bool {
 	if op.Do != DoSend {
 		return false
@@ -51,7 +52,8 @@ func (a *attempt) episode(met []int, d bus.Dialect, fault *guard.Bug) *Episode {
 	return e
 }
 
-// plainScript makes a script without the model: the script has no fences, and waits for nothing.
+// plainScript turns ops into a script without asking the model what they do. The script therefore waits for nothing, and has no fences (the PINGs
+// that show when a node has processed the packets before them).
 func plainScript(ops []Op) *Script {
 	s := &Script{}
 	for i, op := range ops {

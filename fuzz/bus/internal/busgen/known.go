@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// This file draws the epochs, nodes, slots and commands that relate to what the node knows.
+// This file picks epochs, nodes, slots and commands for an episode, based on what the node under test knows at that point.
 
 // learnEpochs collects the epochs that the node knows, because most conflicts are decided by values at or next to those epochs.
 func (g *generator) learnEpochs() {
@@ -29,7 +29,7 @@ func (g *generator) nearEpoch() uint64 {
 	return pick(g.rng, g.epochs) + uint64(g.Intn(3)) - 1
 }
 
-// knownNode returns a node of the model's view, which may be the node itself.
+// knownNode picks one of the nodes that the node under test knows, according to the model. That may be the node itself.
 func (g *generator) knownNode() cluster.Sight {
 	for {
 		if s, ok := g.sched.n.See(pick(g.rng, idsOfNodes)); ok {

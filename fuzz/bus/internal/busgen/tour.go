@@ -12,7 +12,7 @@ import (
 // A case sends its packet from one sender to a node in one role. The tour sends every known packet, unchanged, in all combinations of sender and
 // role.
 
-// role is the role of the node under test.
+// role is the role that the node under test has in the cluster, such as a master with slots or a replica.
 type role int
 
 const (
@@ -29,12 +29,12 @@ const legPackets = 96
 // Leg is a part of the tour: some known packets, from one sender to a node in one role.
 type Leg struct {
 	role role
-	// sender is the master p, the replica q, or the stranger u.
+	// sender is the peer that sends the packets: the master p, the replica q, or u, which the node has never met.
 	sender  int
 	packets []*seed
 }
 
-// Tour returns all legs, in a fixed order.
+// Tour returns all legs, in a fixed order. Together they send every known packet from every sender to a node in every role.
 var Tour = sync.OnceValue(func() (legs []Leg) {
 	for packets := range slices.Chunk(knownPackets(), legPackets) {
 		for r := range roles {
@@ -46,7 +46,8 @@ var Tour = sync.OnceValue(func() (legs []Leg) {
 	return legs
 })
 
-// knownPackets returns the seeds that parse, and the packets of the unsafe cases, which may be harmless in another combination.
+// knownPackets returns the captured packets, the packets that the suite's cases send, and those of the unsafe cases, which may be harmless with
+// another sender or role. It leaves out packets that do not parse.
 func knownPackets() []*seed {
 	list, err := quirks.Load()
 	if err != nil {
@@ -96,7 +97,8 @@ func (g *generator) travel(leg Leg, p *guard.Progress) (firstOps []int) {
 	return firstOps
 }
 
-// assume gives the node a role. p is a master with slots. q is a replica of the node in the role masterOfQ, and otherwise a replica of p.
+// assume generates the ops that put the node under test in the role r. The peer p is a master with slots. The peer q is a replica of the node if r
+// is masterOfQ, and otherwise a replica of p.
 func (g *generator) assume(r role) {
 	if r == master || r == masterOfQ {
 		g.addSlots()
@@ -129,8 +131,9 @@ func (g *generator) ownRole() standing {
 	return standing{own.Flags&bus.FlagReplica != 0, own.Slots != nil && !own.Slots.Empty(), own.Master}
 }
 
-// sendKnown sends a known packet. A node reads only the header of a stranger's PING or PONG, so a stranger also sends such a packet as a MEET. Each
-// packet gets a new link, on which a stranger is still unknown, and the link is fenced before the next packet.
+// sendKnown sends a known packet. A node reads only the header of a PING or PONG from a stranger (a peer that it has not met), so a stranger also
+// sends such a packet as a MEET. Each packet gets a new link, on which a stranger is still unknown. The next packet waits until the node has
+// processed this one.
 func (g *generator) sendKnown(l Link, s *seed) {
 	types := []bus.Type{s.packet.Type}
 	if l.Actor == ActorU && s.packet.Type.Gossips() {

@@ -10,14 +10,15 @@ import (
 
 // This file gives a node another address at each restart, as Kubernetes does.
 
-// relocate moves a node that is about to start, if the schedule says so. It reports whether the node is at another address than when it last ran.
+// relocate gives another address to a node that is about to start, if the schedule says so. It reports whether the node is at another address
+// than when it last ran.
 func (o *operator) relocate(m *member) (moved bool, err error) {
 	if plan.Addresses(&o.setup) == "" {
 		return false, nil
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if m.moved { // another node has swapped addresses with m
+	if m.moved { // another node has already swapped addresses with m, so m needs no further move
 		return true, nil
 	}
 	left := m.at()
@@ -62,8 +63,8 @@ func (o *operator) move(m *member, to *place) {
 	}
 }
 
-// reintroduce does what Kubernetes operators do after several nodes have moved, because those nodes may have no way to find each other: the first
-// node meets each node whose address it has wrong. After a single move, the cluster gets no help.
+// reintroduce does what Kubernetes operators do after several nodes have changed their addresses, because those nodes may have no way to find
+// each other: it sends the first node a CLUSTER MEET for each node whose address it has wrong. After a single change, the cluster gets no help.
 func (o *operator) reintroduce(ctx context.Context, all views) {
 	var moves int
 	if o.locked(func() { moves = o.moves }); moves < 2 {

@@ -7,7 +7,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// This file has the faults that need virtual time. A schedule has them only if it runs there.
+// This file has the injected faults that need virtual time, such as a power failure or a clock that jumps. Only a schedule that runs in virtual
+// time has them.
 
 // arm sets a trap that makes a node's power fail when the node next reaches a crash point. A trap that has not sprung is removed at the end of the
 // round.
@@ -28,8 +29,8 @@ func (o *operator) arm(ctx context.Context, m *member, point sim.CrashPoint) err
 	return nil
 }
 
-// spring cuts a node's power if the node has reached the point of its trap. spring is called between two turns, so it only pauses the node, and a
-// task at the same virtual instant does the rest.
+// spring cuts a node's power if the node has reached the point of its trap. In virtual time nodes run in turns, and spring is called between two
+// turns. So it only pauses the node, and a task at the same virtual instant does the rest.
 func (o *operator) spring(ctx context.Context, m *member, point sim.CrashPoint) {
 	var trapped bool
 	o.locked(func() {
@@ -58,7 +59,7 @@ func isOfElection(packet bus.View) bool {
 // skew sets a node's wall clock ahead for the rest of the run.
 func (o *operator) skew(m *member, jump sim.Millis) {
 	o.locked(func() {
-		o.fault() // the node's timeouts end early
+		o.fault() // this counts as a fault, because the node's timeouts end early
 		m.skew += millis(jump)
 	})
 	o.bus.Jump(m.name, millis(jump))
@@ -67,7 +68,7 @@ func (o *operator) skew(m *member, jump sim.Millis) {
 
 // halfOpen makes one node lose its connections with another node, which does not notice and keeps its ends open.
 func (o *operator) halfOpen(from, to *member) {
-	o.locked(o.fault) // the other may wait on a dead link for a node timeout
+	o.locked(o.fault) // the other node may wait on a dead link for a node timeout
 	o.bus.Skew(from.name)
 	o.bus.Skew(to.name)
 	o.net.stall(to.index, o.timeout)

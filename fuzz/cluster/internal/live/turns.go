@@ -17,20 +17,22 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// This file runs schedules in virtual time, also for the probe of the clock.
+// This file runs schedules in virtual time, including the schedule that probes whether a server supports virtual time.
 
-// turnLimit is the usual [Server].TurnLimit. A turn takes microseconds, and a start or a fork milliseconds.
+// turnLimit is the default of [Server].TurnLimit: how much real time a node may take for one turn in virtual time. A turn takes microseconds, and a
+// start or a fork milliseconds.
 const turnLimit = 5 * time.Second
 
-// TakeTurns lets the server run schedules in virtual time, with the library that its probe has returned.
+// TakeTurns lets the server run schedules in virtual time. library is the library that the server must preload for that, as its probe has returned
+// it.
 func (s *Server) TakeTurns(library string) { s.library = library }
 
-// ProbeSchedule returns the schedule that the probe of the clock runs. It only forms a small cluster.
+// ProbeSchedule returns the schedule that tests whether a server can run in virtual time. It only forms a small cluster.
 func ProbeSchedule() *sim.Schedule {
 	return &sim.Schedule{Setup: sim.Setup{Engine: plan.Virtual, Seed: 1, Nodes: plan.MinShards, Masters: plan.MinShards, Timeout: plan.CalmTimeout, Barrier: 1}}
 }
 
-// Startable returns the server for a probe of the clock that only starts the server, and runs no schedule.
+// Startable describes the server for a probe of virtual time that only starts the server, and runs no schedule.
 func (s *Server) Startable(ctx context.Context) *virtual.Build {
 	withoutThread := oracle.NodeSpec{Name: "probe", Directives: [][2]string{{virtual.AllocatorThread, "no"}}}
 	b := &virtual.Build{Driver: s.Driver, Hook: s.Hook, TurnLimit: slowdown.Limit(ctx, s.TurnLimit)}
@@ -38,7 +40,8 @@ func (s *Server) Startable(ctx context.Context) *virtual.Build {
 	return b
 }
 
-// Probeable returns the server for a probe of the clock that also runs [ProbeSchedule]. report gets a run that has failed, if the probe asks for that.
+// Probeable describes the server for a probe of virtual time that also runs [ProbeSchedule]. If that run fails and the probe decides to report it,
+// report is called with the run.
 func (s *Server) Probeable(ctx context.Context, report func(*record.Run)) *virtual.Build {
 	b := s.Startable(ctx)
 	b.Run = func(ctx context.Context, d oracle.Driver, library string) (string, error) {
@@ -84,7 +87,8 @@ func runVirtual(ctx context.Context, s *sim.Schedule, side Side, opts Options) (
 	return run, err
 }
 
-// halted returns the violation of a server whose stall has ended the world.
+// halted returns the violation to report when a run in virtual time has ended because a server did not finish its turn. That is either a hang, or a
+// stall that may occur only in virtual time.
 func (w *virtualWorld) halted(cause error, sought failure.Signature) *record.Violation {
 	name := "a server"
 	if stall, ok := errors.AsType[*virtual.StallError](cause); ok {

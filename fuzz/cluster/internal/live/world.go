@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// world is all that differs between the two clocks: where nodes listen, how they start, and what carries their links. Nodes are known by their
+// world is all that differs between real and virtual time: where nodes listen, how they start, and what carries their links. Nodes are known by their
 // index. world_real.go and world_virtual.go implement it.
 type world interface {
 	// place returns an address that no node has had. In a world with [hosts], only the IP address that peers see is new, and the announced ports stay
@@ -18,9 +18,9 @@ type world interface {
 	place() (*place, error)
 	// occupy gives an address to a node that is not running.
 	occupy(node int, at *place)
-	// start starts a server as a node that is not running.
+	// start starts the server s as the node with the given index, which must not be running.
 	start(ctx context.Context, node int, s *Server, spec oracle.NodeSpec) (oracle.Node, error)
-	// directives returns what a server needs for its links to pass through the world.
+	// directives returns the redis.conf directives that route a node's links through the world, where faults can be injected.
 	directives(node int, s *Server, at *place) [][2]string
 	// identify tells the world a node's cluster id, by which relays recognize the node's packets.
 	identify(node int, id string)
@@ -36,13 +36,13 @@ type world interface {
 	close()
 }
 
-// place is the addresses of a node.
+// place holds the addresses of one node.
 type place struct {
 	// port is where the node listens.
 	port *oracle.Port
 	// addr is the client port. announced and bus are the addresses that its peers use.
 	addr, announced, bus netip.AddrPort
-	// relay is the name of the relays in front of this place.
+	// relay is the name of the relays (the proxies that inject faults) that forward peers' connections to these addresses.
 	relay string
 }
 

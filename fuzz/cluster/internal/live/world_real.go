@@ -16,8 +16,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// realWorld routes the nodes' links through relays: bus packets through one net, replication and atomic migration through another. Either may be
-// nil. Clients connect to the nodes directly.
+// realWorld runs the nodes in real time, and routes their links through relays, which are proxies that inject faults. One network of relays carries
+// bus packets, and another replication and atomic migration. Either may be nil. Clients connect to the nodes directly.
 type realWorld struct {
 	bus, data *relay.Net
 
@@ -27,7 +27,7 @@ type realWorld struct {
 	// ports stay reserved after their node has left them, because its peers still dial them.
 	ports []*oracle.Port
 	// front has the ports on which the newest relays listen. hosts is nil if all relays are on 127.0.0.1. Otherwise each relay has its own IP
-	// address, and all share the ports of one front.
+	// address, and all listen on the same ports, those of front.
 	front *oracle.Port
 	hosts *hosts
 }
@@ -146,7 +146,7 @@ func (w *realWorld) identify(node int, id string) {
 
 func (w *realWorld) carriesData() bool { return w.data != nil }
 
-// eachRelay calls f for each net, with every relay of one node and every relay of another.
+// eachRelay calls f for each network of relays, with every pair of a relay of one node and a relay of another.
 func (w *realWorld) eachRelay(a, b int, f func(net *relay.Net, a, b string) error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -16,7 +16,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// virtualWorld runs the nodes turn by turn, and carries their links itself. The faults in fault_virtual.go work only in this world.
+// virtualWorld runs the nodes in virtual time, one turn after another, and carries their links itself. The faults in
+// fault_virtual.go work only in this world.
 type virtualWorld struct {
 	*virtual.World
 	cluster *cluster
@@ -82,7 +83,7 @@ func (w *virtualWorld) place() (*place, error) {
 	return p, nil
 }
 
-// sharedPort is announced by all nodes that have IP addresses of their own.
+// sharedPort is the port that all nodes announce if each has an IP address of its own.
 const sharedPort = 6379
 
 func (w *virtualWorld) occupy(node int, at *place) {
@@ -91,7 +92,7 @@ func (w *virtualWorld) occupy(node int, at *place) {
 	}
 }
 
-// virtualNode is the driver's node under the control of the world.
+// virtualNode is a node that the driver has started, and that runs in the world's virtual time.
 type virtualNode struct {
 	oracle.Node
 	control *virtual.Node

@@ -7,8 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sim"
 )
 
-// This file has the operator's habits: the settings of a schedule that change what the simulated operator does, and are not directives of the
-// servers.
+// This file has the operator's habits: the settings of a schedule that change what the simulated operator does, and are not redis.conf directives.
 
 const (
 	// addresses names the setting that says which address a node gets at each restart. Without the setting, a node keeps its address.
@@ -51,7 +50,7 @@ func ReusesAddresses(s *sim.Setup) bool {
 // IsHasty reports whether the operator goes on without waiting for the cluster.
 func IsHasty(s *sim.Setup) bool { return setting(s, operator) == hasty }
 
-// Plainer returns copies of s that each lack one of the operator's habits, for reduction to try.
+// Plainer returns copies of s for a reduction to try. Each lacks one of the operator's settings, such as "operator:hasty" or the change of addresses.
 func Plainer(s sim.Setup) (list []sim.Setup) {
 	for _, habit := range habits {
 		if setting(&s, habit.Name) != "" {

@@ -4,8 +4,9 @@ import "github.com/slotdiff/slotdiff/harness/sim"
 
 // This file draws storms, the schedules that only virtual time has: many faults and commands within the time of a few failovers.
 
-// stormPeriod makes one seed in five draw a themed schedule instead of a storm, because more is promised to clients under a theme. The period has no
-// factor in common with [Themes] or collisionPeriod, so that all combinations occur.
+// stormPeriod makes one seed in five draw a themed schedule instead of a storm (many arbitrary faults in a short time). A theme keeps to faults
+// under which Redis gives clients more guarantees, so more can be checked. The period has no factor in common with [Themes] or collisionPeriod, so
+// that all combinations occur.
 const stormPeriod = 5
 
 // storm draws from a random half of the kinds of event, so that each schedule has many events of a few kinds.

@@ -2,9 +2,10 @@ package plan
 
 import "github.com/slotdiff/slotdiff/harness/sim"
 
-// This file moves a schedule between the two clocks.
+// This file converts a schedule between real and virtual time.
 
-// Virtual is the engine of a schedule for servers in virtual time, where it repeats exactly. A schedule with any other engine runs in real time.
+// Virtual is the value of a schedule's Engine field for servers in virtual time, where the schedule repeats exactly. A schedule with any other
+// value runs in real time.
 const Virtual sim.Engine = "virtual"
 
 // normalRate is the rate of a clock that is neither fast nor slow.
@@ -37,7 +38,7 @@ func InRealTime(s *sim.Schedule) *sim.Schedule {
 	return out
 }
 
-// closestInRealTime returns op itself, unless it needs virtual time.
+// closestInRealTime returns op itself, or a substitute that works in real time if op needs virtual time.
 func closestInRealTime(op sim.Op) sim.Op {
 	switch o := op.(type) {
 	case *sim.Crash:

@@ -8,12 +8,12 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
 )
 
-// Clue is what may have made a server run a line: the commands, directives and events of one step. Later episodes repeat a clue to reach that line
-// again. The zero value is empty.
+// Clue is what may have made a server run a changed line of its source: the commands, redis.conf directives and events of one step. Later episodes
+// repeat a clue to reach that line again. The zero value is empty.
 type Clue struct {
 	nodes []trace.Role
 	start [][2]string
-	// directives have been set on all nodes.
+	// directives are the redis.conf directives that have been set on all nodes.
 	directives [][2]string
 	// calls are the commands that have reached the server in one write.
 	calls  [][]string
@@ -67,13 +67,13 @@ func lastWrite(steps []trace.Step) (calls [][]string) {
 	return calls
 }
 
-// keptCall is a command of a clue that an act repeats, with the options that its new calls should have.
+// keptCall is a command of a [Clue] that an act (one phase of an episode) repeats, with the options that its new calls should have.
 type keptCall struct {
 	cmdgen.Drawable
 	options []string
 }
 
-// keepCalls chooses the calls of the clue that an act repeats, and returns their commands.
+// keepCalls chooses which calls of the episode's [Clue] an act (one phase of the episode) repeats, and returns their commands.
 func (e *episode) keepCalls() (commands []cmdgen.Drawable) {
 	e.kept = nil
 	if e.clue.calls == nil {
@@ -93,7 +93,7 @@ func (e *episode) keepCalls() (commands []cmdgen.Drawable) {
 	return commands
 }
 
-// keptCall often returns a call of the clue with new arguments, and otherwise nil.
+// keptCall returns, with the probability keptCallChance, one of the commands of the episode's [Clue] with new arguments. Otherwise it returns nil.
 func (e *episode) keptCall() (best []string) {
 	if e.kept == nil || !e.Chance(keptCallChance) {
 		return nil
@@ -116,16 +116,16 @@ func (e *episode) keptCall() (best []string) {
 	return best
 }
 
-// keepDirectives sets a random majority of the clue's directives to the values that they had in the clue.
+// keepDirectives sets a random majority of the redis.conf directives in the episode's [Clue] to the values that they had there.
 func (e *episode) keepDirectives() {
 	for _, d := range some(e, keptChance, e.clue.directives) {
-		if slices.ContainsFunc(e.directives, func(known directive) bool { return known.name == d[0] }) { // a mixed cluster has fewer
+		if slices.ContainsFunc(e.directives, func(known directive) bool { return known.name == d[0] }) { // a mixed cluster has fewer directives
 			e.set(trace.All, d[0], d[1])
 		}
 	}
 }
 
-// keepEvents adds most events of the clue to the chosen ones.
+// keepEvents adds most events of the episode's [Clue] to the events that were chosen at random.
 func (e *episode) keepEvents() {
 	for _, name := range some(e, keptChance, e.clue.events) {
 		if at := slices.IndexFunc(e.possible, func(v *event) bool { return v.name == name }); at >= 0 {

@@ -33,7 +33,7 @@ func exchangePayload(ctx context.Context, d oracle.Driver, other string) (own st
 	ctx = register.Probing(ctx, "the probe of the RDB version", func(ctx context.Context, d oracle.Driver) { exchangePayload(ctx, d, other) })
 	n, err := feature.Start(ctx, d, specWith("probe", nil))
 	if err != nil {
-		return "", false // the first cluster reports it
+		return "", false // the first episode reports a server that does not start
 	}
 	defer func() { _ = n.Stop() }() // the driver's Close reports a node that is left over
 	conn, err := client.Dial(ctx, n.Addr(), Patience)
@@ -48,7 +48,7 @@ func exchangePayload(ctx context.Context, d oracle.Driver, other string) (own st
 	if other == "" {
 		return string(dump.Str), false
 	}
-	reply, _ := conn.Do("FUNCTION", "RESTORE", other) // the register notes a crash
+	reply, _ := conn.Do("FUNCTION", "RESTORE", other) // a crash is recorded by the driver's wrapper, the register
 	return string(dump.Str), reply.IsError()
 }
 

@@ -12,12 +12,13 @@ import (
 )
 
 const (
-	// lag is the distance from an episode to the first episode that may learn from it. That many episodes can run at once. The number is fixed, so
-	// that the aims are the same on every machine.
+	// lag is how many episodes later the guide first uses what an episode has shown: episode n learns only from those up to n-lag. That many episodes
+	// can run at once. The number is fixed, so that episodes aim at the same lines on every machine.
 	lag = 16
-	// One episode in unaimedOneIn follows no clue.
+	// One episode in unaimedOneIn is not aimed at any changed line.
 	unaimedOneIn = 4
-	// cluesPerLine is how many clues are kept for a line. With several, one poor clue does not end the search for that line.
+	// cluesPerLine is how many clues (the inputs of a step that has run the line) are kept for a changed line. With several, one poor clue does not
+	// end the search for that line.
 	cluesPerLine = 4
 	// guideStream separates the guide's random numbers from those of the trace.
 	guideStream = 0x6775696465
@@ -32,8 +33,8 @@ type guide struct {
 
 	mu    sync.Mutex
 	lines []line
-	// watched counts the episodes whose hits the guide has learned. next is the first episode that is not learned yet, and ended has the hits of
-	// later episodes that have already ended.
+	// watched counts the episodes from which the guide has learned which lines they ran. next is the first episode that it has not learned from yet,
+	// and ended has the lines that were run by later episodes that have already ended.
 	watched int
 	next    uint64
 	ended   map[uint64]*hits
@@ -50,7 +51,7 @@ type line struct {
 	isCommon bool
 }
 
-// aim is what a guide wants of one episode. The zero value wants nothing.
+// aim is what the guide gives one episode: a clue to repeat in order to reach a changed line, and the breakpoints to set. The zero value has neither.
 type aim struct {
 	clue        *draw.Clue
 	breakpoints *breakpoints.Set
@@ -98,7 +99,8 @@ func (g *guide) await(ctx context.Context, n uint64) (a aim) {
 	return a
 }
 
-// learn must be called once for each episode. h is nil if the episode was not watched.
+// learn tells the guide which changed lines an episode has run. It must be called once for each episode. h is nil if the episode was not watched with
+// breakpoints.
 func (g *guide) learn(n uint64, h *hits) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -142,8 +144,8 @@ func (g *guide) isGoal(l *line) bool {
 	return l.LeadsTo == nil
 }
 
-// choose draws the goal of episode n. A line's weight is 1/runs, which favors the lines that seldom run. Lines that have run together count as one
-// goal, or else a long function would take all episodes.
+// choose draws the changed line that episode n aims at. A line's weight is 1/runs, which favors the lines that seldom run. Lines that have run
+// together count as one goal, or else a long function would take all episodes.
 func (g *guide) choose(n uint64) aim {
 	type group struct {
 		runs   int

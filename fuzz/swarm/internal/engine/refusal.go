@@ -13,8 +13,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// This file tells a fix from a server that merely no longer gets as far as the bug. A fix may well refuse a command of the trigger. But a reduced
-// trace that passes proves nothing if the server refuses a step that only prepares for the trigger, or does not know a command at all.
+// This file distinguishes a fixed server from a server that merely no longer gets as far as the bug. A fix may well refuse a command of the
+// trigger. But a reduced trace that passes proves nothing if the server refuses a step that only prepares for the trigger, or does not know a
+// command at all.
 
 // refusedMark begins the comment that lists the steps which were answered with an error when the trace was saved.
 const refusedMark = "# refused steps:"
@@ -62,8 +63,8 @@ func savedRunOf(text []byte) *savedRun {
 	return saved
 }
 
-// isSidetracked reports whether a server has refused a step that was accepted when the trace was saved, and that no fix would refuse in that way.
-// saved may be nil.
+// isSidetracked reports whether a replay has missed its bug for a reason other than a fix: the server has refused a step that was accepted when
+// the trace was saved, and either does not offer that command, or the step only prepares for the trigger. saved may be nil.
 func (e *Engine) isSidetracked(saved *savedRun, t *trace.Trace, res *drive.Result) bool {
 	if saved == nil {
 		return false
