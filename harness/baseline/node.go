@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// This file has the lists that accept the bundled node's deliberate differences. The lists apply regardless of --baseline.
+// This file has the built-in baselines that accept the bundled node's deliberate differences. They apply regardless of --baseline.
 
 // bundledProduct repeats bundled.Product, because the fuzzers use this package and must not link a driver.
 const bundledProduct = "slotnode"
@@ -54,7 +54,7 @@ func differencesOfNode(reference oracle.Identity) *known.Differences {
 	return list
 }
 
-// entriesOf returns a row's differences in the format of a baseline.
+// entriesOf returns the bundled node's differences that the table of known bugs declares for one bug, as lines of a baseline.
 func entriesOf(bug *bugs.Bug) (text []byte) {
 	for _, cause := range bug.Differs {
 		for _, place := range slices.Concat([]string{"case=" + bug.CaseFile()}, bug.Also) {
@@ -68,8 +68,8 @@ func entriesOf(bug *bugs.Bug) (text []byte) {
 	return text
 }
 
-// StaleOfNode describes the stale entries in the lists for the bundled node. The lists are about the recorded release. Any other reference may have
-// the same fixes as the node, so a run against such a reference shows no stale entries.
+// StaleOfNode describes the stale entries in the built-in baselines for the bundled node. Those baselines are about the recorded release. Any other
+// reference may have the same fixes as the node, so a run against such a reference shows no stale entries.
 func (b *Baseline) StaleOfNode(fullRun bool) []string {
 	if b.referenceKind == refkind.OtherBuild || b.reference.Product != "" && !b.reference.SameRelease(oracle.RecordedRelease()) {
 		return nil

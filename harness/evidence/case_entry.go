@@ -11,9 +11,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file has the entry of one case in a summary.
+// This file has the record that a run's summary keeps of one case.
 
-// CaseEntry is one case in one mode.
+// CaseEntry is the result of one case in one mode, strict or hardened, as a run's summary has it.
 type CaseEntry struct {
 	Case     string          `json:"case"`
 	About    string          `json:"about,omitempty"`    // what it tests, from the comment at the top of its file
@@ -24,7 +24,7 @@ type CaseEntry struct {
 	Seed     uint64          `json:"seed"`
 	Verdict  verdict.Verdict `json:"verdict"`
 	Profile  string          `json:"profile,omitempty"`
-	// Bug is the page of a fuzzer's finding. It is nil for any other case.
+	// Bug is the bug report for a fuzzer's finding. It is nil for any other case.
 	Bug *bugpage.Page `json:"bug,omitempty"`
 	// Outcomes counts what became of each step, of the final state and of its facts. A stored summary may lack it.
 	Outcomes outcome.Counts `json:"outcomes,omitzero"`
@@ -44,7 +44,7 @@ type CaseEntry struct {
 	Cause         string `json:"cause,omitempty"`
 	// Causes are the keys of the entries of [Summary.Causes] that the case shows, in the order of its steps.
 	Causes []string `json:"causes,omitempty"`
-	// Differences has every hit of those causes, with what a baseline needs to match it.
+	// Differences has every occurrence of those causes, with what a baseline needs to match it.
 	Differences []Difference `json:"differences,omitempty"`
 	// Agreeing names the real servers that answer the case as the target does, under --oracle recorded:any.
 	Agreeing []string `json:"agreeing,omitempty"`
@@ -65,7 +65,7 @@ type CaseEntry struct {
 	// Makes maps each node of the target side to the server that it ran. It is omitted unless the cluster was mixed.
 	Makes  map[string]string `json:"makes,omitempty"`
 	Phases []Phase           `json:"phases"`
-	// Grids is what became of the cells, if the case has the rows of a matrix.
+	// Grids has the outcome of each cell (a single call), if the case is a sheet.
 	Grids []verdict.Grid `json:"grids,omitempty"`
 	// Answers is what the case adds to the compatibility table.
 	Answers outcome.Answers `json:"answers,omitempty"`
@@ -73,7 +73,7 @@ type CaseEntry struct {
 	LastLine int `json:"last_line,omitempty"`
 }
 
-// Difference is one hit of a cause in a case; see [verdict.Cause].
+// Difference is one occurrence of a cause in a case; see [verdict.Cause].
 type Difference struct {
 	Cause    string `json:"cause"`
 	Exact    string `json:"exact,omitempty"`
@@ -105,15 +105,15 @@ type Difference struct {
 	Subject string          `json:"subject,omitempty"`
 	Want    string          `json:"want,omitempty"`
 	Got     string          `json:"got,omitempty"`
-	// Data is [verdict.Cause].Data.
+	// Data names the key that differs and both of its values, if Want and Got are digests of the data. See [verdict.Cause].Data.
 	Data string `json:"data,omitempty"`
 	// EffectOf is set for a difference in a counter that is the effect of another difference. It names that other cause.
 	EffectOf string `json:"effect_of,omitempty"`
-	// Added has the kind and the names of what the target has gained, if the builds differ in nothing else here.
+	// Added has the kind and the names of what the target has gained, such as new commands or fields, if the builds differ in nothing else here.
 	Added string `json:"added,omitempty"`
 	// Rates says how often each of two builds has shown the difference, if the reruns of this case have confirmed it.
 	Rates string `json:"rates,omitempty"`
-	// Cell is zero unless the step is a row of a matrix.
+	// Cell is the call that differs, if the step is a row of a sheet. It is zero for any other step.
 	Cell verdict.Cell `json:"cell,omitzero"`
 }
 
@@ -150,7 +150,7 @@ type Phase struct {
 	Passed []Brief `json:"passed,omitempty"`
 }
 
-// StepEntry is a step that did not pass, with the recorded, the oracle's and the target's answer.
+// StepEntry is a step that did not pass, with the recorded, the reference's and the target's answer.
 type StepEntry struct {
 	Line    int             `json:"line"` // in the case file; 0 for the check after the last step
 	Text    string          `json:"text"`
@@ -167,12 +167,12 @@ type AnswerEntry struct {
 	Lines []string `json:"lines"`
 	Masks []string `json:"masks,omitempty"`
 	Fault string   `json:"fault,omitempty"` // "crash of a: ..."
-	// AnsweredLater is set if the fault is a hang that was over when the server was asked once more.
+	// AnsweredLater is set if the failure is a hang that was over when the server was asked once more.
 	AnsweredLater bool `json:"answered_later,omitempty"`
 }
 
-// Sides returns the expected and actual texts that decide the step, with their names. If the oracle disagrees with its recording, the texts are the
-// recording's and the oracle's. Otherwise they come from the oracle, or the recording if there is none, and the target.
+// Sides returns the expected and actual texts that decide the step, with their names. If the reference disagrees with its recording, the texts are
+// the recording's and the reference's. Otherwise they come from the reference, or the recording if there is none, and the target.
 func (s *StepEntry) Sides() (wantName, gotName string, want, got []string) {
 	if s.Oracle == nil && s.Target != nil {
 		return "recorded", "target", s.Want, s.Target.text()
@@ -183,7 +183,7 @@ func (s *StepEntry) Sides() (wantName, gotName string, want, got []string) {
 	return "oracle", "target", s.Oracle.text(), s.Target.text()
 }
 
-// isAboutTarget reports whether only the target has a fault, or only the target departs from the recording.
+// isAboutTarget reports whether only the target has failed in the step, or only the target departs from the recording.
 func (s *StepEntry) isAboutTarget() bool {
 	if s.Oracle == nil || s.Oracle.Fault != "" || s.Target == nil {
 		return false
@@ -191,7 +191,7 @@ func (s *StepEntry) isAboutTarget() bool {
 	return s.Target.Fault != "" || slices.Equal(s.Oracle.Lines, s.Want) && !slices.Equal(s.Target.Lines, s.Want)
 }
 
-// text returns the lines of an answer, followed by its fault.
+// text returns the lines of an answer, followed by the failure, if the server has failed.
 func (a *AnswerEntry) text() []string {
 	if a == nil {
 		return []string{"(no answer)"}

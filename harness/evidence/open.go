@@ -7,14 +7,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// This file follows the open entries of a run into its public summary, and into a merge.
+// This file carries [Summary].Open, the list of what a run has seen but not ruled on, into the run's public summary and into a merge of shards.
 
 func (s *Summary) hasResult(name string) bool {
 	return slices.ContainsFunc(s.Cases, func(c CaseEntry) bool { return c.Case == name })
 }
 
-// publicOpen returns the open entries for a public summary. They have only the names of the cases that --rest-of must repeat, because more could
-// reveal a crash of a released build.
+// publicOpen returns what a public summary may show of [Summary].Open, the things that the run has not ruled on. That is only the names of the cases
+// that --rest-of must repeat, because more could reveal a crash of a released build.
 func (s *Summary) publicOpen(private map[string]bool) (open []register.Entry) {
 	for _, e := range s.Open {
 		if name := (register.Entry{Input: e.Input}); s.hasResult(e.Input) && !private[e.Input] && !slices.Contains(open, name) {
@@ -24,7 +24,7 @@ func (s *Summary) publicOpen(private map[string]bool) (open []register.Entry) {
 	return open
 }
 
-// stillOpen returns the entries of a shard that no newer run has repeated.
+// stillOpen returns the things that a shard has not ruled on ([Summary].Open), and that no newer run has repeated.
 func (sh *shard) stillOpen(newer []*shard) []register.Entry {
 	return slices.DeleteFunc(slices.Clone(sh.Open), func(e register.Entry) bool {
 		if overview.IsOfFuzzer(e.Input) {
@@ -43,7 +43,7 @@ func (sh *shard) isTriedAgain(name string, newer []*shard) bool {
 	return isOpen && overview.IsOfFuzzer(name) && sh.isContinuedBy(newer)
 }
 
-// caseSetOfRest returns the CaseSet of the run that --rest-of makes of a public summary.
+// caseSetOfRest returns the digest of the case names (CaseSet) that a run gets if --rest-of starts it from this public summary.
 func (s *Summary) caseSetOfRest() string {
 	names := slices.Clone(s.NotRun)
 	for _, e := range s.Open {

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// extension is an extension that a template can announce in every packet.
+// extension is an extension of bus packets, such as the host name, that a puppet's template can announce in every packet.
 type extension struct {
 	name    string
 	number  bus.ExtType
@@ -37,7 +37,7 @@ var spelledOut = map[string]string{
 	"client_port": "port for clients", "client_tls_port": "TLS port for clients", "zone": "availability zone",
 }
 
-// extensionWords returns the word of the template for each extension.
+// extensionWords returns, for each extension, the word with which a case sets it in a puppet's packet template.
 func extensionWords() (all []templateWord) {
 	for _, e := range extensions {
 		doc := "announced " + cmp.Or(spelledOut[e.name], e.name) + ", or - for none"

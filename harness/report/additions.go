@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// This file shows the new commands, directives and fields of a build, apart from its changes.
+// This file shows the new commands, redis.conf directives and fields of a build, apart from its changes.
 
 func (f *finding) isAddition() bool { return f.hits != nil && f.hits[0].Added != "" }
 
@@ -60,7 +60,7 @@ func additionLines(s *evidence.Summary, quote func(string) string) (lines []stri
 	return lines
 }
 
-// countAdditions counts the distinct new commands, directives and fields in some findings.
+// countAdditions counts the distinct new commands, redis.conf directives and fields in some findings.
 func countAdditions(list []finding) int {
 	seen := map[[2]string]bool{}
 	for i := range list {

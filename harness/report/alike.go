@@ -29,8 +29,8 @@ func casesWith(s *evidence.Summary, causes []string) (n int) {
 // keyword matches an option of a command.
 var keyword = lazyre.New(`^[A-Z]{2,}$`)
 
-// member returns the name of the command that shows a hit. For wrong routing it adds the command's first option, if that follows an argument, as in
-// "SORT STORE".
+// member returns the name of the command that shows a difference. For wrong routing it adds the command's first option, if that follows an
+// argument, as in "SORT STORE".
 func member(h evidence.Hit) string {
 	g, _ := causekey.GroupOf(h.Cause)
 	if k := causekey.Parse(h.Cause); g.Member == "" || k.Subject == causekey.Snapshot {

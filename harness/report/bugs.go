@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 )
 
-// BugMarkdown renders the page of a bug by itself.
+// BugMarkdown renders the report of one bug as a Markdown document of its own.
 func BugMarkdown(p *bugpage.Page) []byte {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n", prose(p.Title))
@@ -27,7 +27,7 @@ func writeBug(b *strings.Builder, indent string, p *bugpage.Page) {
 	}
 }
 
-// failingBugs returns the pages of the findings that fail a run or a campaign.
+// failingBugs returns the bug reports of the findings that fail a run or a campaign.
 func failingBugs(s *evidence.Summary) (pages []*bugpage.Page) {
 	for i := range s.Cases {
 		if c := &s.Cases[i]; hasPage(c) {
@@ -45,7 +45,7 @@ func bugOf(c *evidence.CaseEntry) *bugpage.Page {
 	return &p
 }
 
-// pages returns the bug page of each case of a finding. It returns nil if any of those cases has no page.
+// pages returns the bug report of each case of a finding. It returns nil if any of those cases has none.
 func (f *finding) pages() (pages []*bugpage.Page) {
 	cases := []*evidence.CaseEntry{f.first}
 	if f.hits != nil {
@@ -60,13 +60,13 @@ func (f *finding) pages() (pages []*bugpage.Page) {
 	return pages
 }
 
-// isOfCollection reports whether a finding is a bug in the campaign's collection. Only those have a status.
+// isOfCollection reports whether a finding is a bug in the campaign's collection of bugs, as with --bugs. Only such a bug has a status, such as open.
 func (f *finding) isOfCollection() bool {
 	pages := f.pages()
 	return pages != nil && pages[0].Status != ""
 }
 
-// bugs writes the pages of some bugs, each in a block that can be folded. open says whether the blocks start unfolded.
+// bugs writes the reports of some bugs, each in a block that can be folded. open says whether the blocks start unfolded.
 func (m *markdown) bugs(indent string, pages []*bugpage.Page, open bool) {
 	tag := "<details>"
 	if open {
@@ -84,13 +84,13 @@ func (m *markdown) bugs(indent string, pages []*bugpage.Page, open bool) {
 	}
 }
 
-// bugView is a page as report.html shows it.
+// bugView is the report of one bug as report.html shows it.
 type bugView struct {
 	*bugpage.Page
 	Open bool
 }
 
-// BugPages returns the bugs that fail the run, and then the others of its collection.
+// BugPages returns the reports of the bugs that fail the run, and then those of the other bugs in the campaign's collection.
 func (p *pageData) BugPages() (views []bugView) {
 	for i, page := range failingBugs(p.Summary) {
 		views = append(views, bugView{page, i == 0})

@@ -95,10 +95,10 @@ func coverageMarkdown(s *evidence.Summary) string {
 	return b.String()
 }
 
-// maxBugLines is how many lines of a bug's steps or stack the terminal shows. Its page has more.
+// maxBugLines is how many lines of a bug's steps or stack the terminal shows. The bug's own report has more.
 const maxBugLines = 8
 
-// firstLines formats the beginning of a part of a bug's page, which may be empty.
+// firstLines formats the beginning of a part of a bug report, such as its stack, which may be empty.
 func firstLines(label, text string) string {
 	if text = strings.TrimSpace(text); text == "" {
 		return ""

@@ -12,7 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// finding is one block at the end of a run: an entry with all its cases, or a case that did not pass and has no cause.
+// finding is one block of the report at the end of a run. It is either one thing to fix, which joins related causes and all their cases, or a case
+// that did not pass and has no cause.
 type finding struct {
 	class verdict.Verdict // fail, oracle-fault or unknown
 	fatal bool            // a crash or hang of the target
@@ -32,13 +33,13 @@ type finding struct {
 	written  string            // the baseline to which this run has added it, if it has
 
 	hits   evidence.Hits // nil for a case without a cause
-	causes []string      // their keys
+	causes []string      // the keys of the causes of hits
 	change bool          // the sides are two releases of one server, so a difference is called a change
 	lead   precedence    // moves the finding up in the list; see [leadWithWorst]
 	apart  string        // where the finding first shows; set only if another finding has the same title
 }
 
-// ofEntries returns a finding for each entry.
+// ofEntries returns a finding for each entry, which is a set of differences that count as one thing to fix.
 func ofEntries(s *evidence.Summary, entries []evidence.Hits) (out []finding) {
 	change := s.BetweenReleases()
 	for _, hits := range entries {
@@ -102,11 +103,11 @@ func standsAlone(c *evidence.CaseEntry) bool {
 	case c.Outcomes.Has(outcome.Unfinished): // the case stands for a campaign's shard, and the result says so
 		return false
 	}
-	// What follows from an accepted difference has its cause, but can still be new.
+	// A difference that follows from an accepted difference is filed under that cause, but can still be new.
 	return len(c.Causes) == 0 || slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Follows && !d.Known })
 }
 
-// tellApart sets the field apart of the findings that would otherwise have the same title in some report.
+// tellApart finds the findings that would have the same title in some report, and sets their field apart to where each first shows.
 func tellApart(list []finding) []finding {
 	count, titles := map[string]int{}, make([][]string, len(list))
 	for i := range list {
@@ -132,8 +133,8 @@ func (f *finding) titled(title string) string {
 	return fmt.Sprintf("%s (%s)", title, f.apart)
 }
 
-// step returns the step that shows the finding, and its phase. Both are nil if the case did not run. For a row of the matrix, it returns a step that
-// has only the failing cell.
+// step returns the step that shows the finding, and its phase. Both are nil if the case did not run. For a row of a sheet, it returns a step that
+// has only the failing call.
 func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 	phase, step := badStep(f.first, f.line)
 	if f.hits != nil && f.line == 0 && (causekey.Key{Subject: f.hits[0].Subject}).OfFacts() {
@@ -245,7 +246,7 @@ func (f *finding) isDifference() bool {
 // conclusion sums up a run that did not pass, such as "2 new differences, in 3 of 17 cases".
 func conclusion(s *evidence.Summary, list []finding) string {
 	var parts []string
-	if s.Bugs.Headline != "" { // that counts the bugs
+	if s.Bugs.Headline != "" { // the headline counts the bugs already
 		list = slices.DeleteFunc(slices.Clone(list), func(f finding) bool { return f.isOfCollection() })
 	}
 	difference, unclear := "new difference", "inconclusive case"

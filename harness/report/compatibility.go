@@ -65,8 +65,8 @@ func compatibilityOf(s *evidence.Summary) *compatibility {
 	return c
 }
 
-// caveatsOf says in a few words why a score does not describe one build in all cases, such as "selected cases". A missing feature counts even if its
-// cases have no answers to score, like the cases about the bus.
+// caveatsOf returns short warnings, such as "selected cases", if a compatibility score does not come from running all cases on one build. A missing
+// feature counts even if its cases have no answers to score, like the cases about the bus.
 func caveatsOf(s *evidence.Summary, lacks []string) (caveats []string) {
 	if s.Unselected > 0 || s.Interrupted {
 		caveats = append(caveats, "selected cases")

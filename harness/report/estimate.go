@@ -11,7 +11,7 @@ type pace []milestone
 // minObserved is the shortest time from which a rate, or a stall, is inferred.
 const minObserved = 5 * time.Second
 
-// milestone says how many cases were done at a time since the run began.
+// milestone says how many cases were done at a given time after the run began.
 type milestone struct {
 	at   time.Duration
 	done int

@@ -102,7 +102,7 @@ var (
 	sendsRow    = lazyre.New(`^(\[[^]]*\] )*\S+ row `)
 )
 
-// cellLegend explains the labels in the answer to a row of the matrix. It is empty for any other step, and for a row that has no such answer.
+// cellLegend explains the labels in the answer to a row of a sheet. It is empty for any other step, and for a row that has no such answer.
 func cellLegend(step *evidence.StepEntry) string {
 	if !sendsRow.MatchString(step.Text) || faulty(step) {
 		return ""

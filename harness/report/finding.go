@@ -14,7 +14,7 @@ import (
 func accepted(s *evidence.Summary) []finding {
 	var byCause []evidence.Hits
 	for _, e := range s.Entries(func(h evidence.Hit) bool { return h.Of.Rank() == evidence.KnownCause }) {
-		for len(e) > 0 { // the causes of one entry may be accepted for different reasons
+		for len(e) > 0 { // the causes of one finding may be accepted for different reasons
 			n := 1
 			for n < len(e) && e[n].Of.Known == e[0].Of.Known {
 				n++
@@ -25,7 +25,7 @@ func accepted(s *evidence.Summary) []finding {
 	return ofEntries(s, byCause)
 }
 
-// written lists the entries that this run has added to a baseline.
+// written lists the findings that this run has added to a baseline.
 func written(s *evidence.Summary) []finding {
 	return ofEntries(s, s.Entries(func(h evidence.Hit) bool { return h.Of.WrittenTo != "" && (h.New || s.Outcomes.Steps == nil) }))
 }
@@ -77,7 +77,8 @@ func unfinished(s *evidence.Summary) string {
 	return text
 }
 
-// openText names the first few entries of the register that had no ruling when the run was stopped.
+// openText names the first few things, such as a failure or a counter that differs, on which the judge had not ruled
+// when the run was stopped.
 func openText(open []register.Entry) string {
 	const shown = 3
 	var names []string

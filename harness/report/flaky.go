@@ -25,13 +25,14 @@ func flaky(s *evidence.Summary) string {
 	return b.String()
 }
 
-// flakyAnnotation is the workflow command of a flaky case.
+// flakyAnnotation returns the workflow command that makes GitHub Actions show an annotation for a flaky case.
 func flakyAnnotation(c *evidence.CaseEntry, why string, repoFile func(string) string) string {
 	title := "title=" + property(fmt.Sprintf("unclear: %s [%s]", c.Case, c.Mode))
 	return annotation("warning", safetext.Escape(c.ReplayCmd+" --times 20\n"+why), append(fileOf(c, 0, repoFile), title)...)
 }
 
-// firstResult returns an entry of [evidence.Summary].Unsteady without the verdict that it begins with.
+// firstResult returns how a flaky case first went wrong: its text in [evidence.Summary].Unsteady, without the verdict
+// that the text begins with.
 func firstResult(why string) string {
 	if v, rest, _ := strings.Cut(why, ": "); slices.Contains(verdict.All(), verdict.Verdict(v)) {
 		why = rest

@@ -14,7 +14,7 @@ import (
 const (
 	maxAnnotations = 10
 	maxMessage     = 4096
-	maxHeadline    = 200 // more than its pages show
+	maxHeadline    = 200 // more than GitHub's pages show
 )
 
 // githubPrinter prints like the terminal, and adds one workflow command per cause before the summary. GitHub shows these on the run's page
@@ -57,12 +57,12 @@ func annotations(s *evidence.Summary, repoFile func(string) string) []string {
 	return append(out[:maxAnnotations-1], annotation("warning", "The job summary and report.html list them all.", more))
 }
 
-// annotation makes a workflow command.
+// annotation formats a workflow command, the line of output from which GitHub Actions makes an annotation.
 func annotation(level, text string, props ...string) string {
 	return fmt.Sprintf("::%s %s::%s", level, strings.Join(props, ","), message(safetext.Ellipsis(text, maxMessage)))
 }
 
-// level is how GitHub marks a finding.
+// level is the level of a finding's annotation on GitHub, such as error or warning.
 func (f *finding) level() string {
 	switch f.class {
 	case verdict.Known:

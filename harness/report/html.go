@@ -2,7 +2,7 @@ package report
 
 import (
 	"bytes"
-	"embed" // the page
+	"embed" // for the files of the HTML page
 	"fmt"
 	"html/template"
 	"strings"

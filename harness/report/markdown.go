@@ -15,12 +15,12 @@ import (
 
 // These limit the Markdown summary. GitHub rejects a summary of more than a megabyte.
 const (
-	maxListed  = 50  // entries per section
+	maxListed  = 50  // items per section
 	maxCode    = 300 // characters of a line
 	maxChanged = 24  // lines of a difference
 )
 
-// maxWords limits the words that a summary shows besides its entries, as long as nothing is unfolded, so that it can be read at a glance.
+// maxWords limits the words that a summary shows besides its findings, as long as nothing is unfolded, so that it can be read at a glance.
 const maxWords = 80
 
 // Markdown renders a run for a pull request or a CI job summary: the result, what fails the run, and what was compared. The rest is folded.
@@ -273,7 +273,7 @@ func summaryTitle(s *evidence.Summary) string {
 	case doubt(s) != "":
 		return doubt(s)
 	case len(list) > 0:
-		return strings.Replace(conclusion(s, list), "inconclusive case", "unclear case", 1) // scripts read the terminal's line
+		return strings.Replace(conclusion(s, list), "inconclusive case", "unclear case", 1) // scripts read the terminal's older wording
 	}
 	return endings[s.ExitCode]
 }

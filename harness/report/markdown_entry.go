@@ -16,8 +16,8 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Once a summary is longer than maxFullSize, further entries get only their headings. Beyond maxEntriesSize they are only counted. A comment on GitHub
-// holds 65,536 characters.
+// Once a summary is longer than maxFullSize, further findings get only their headings. Beyond maxEntriesSize they are only counted. A comment on
+// GitHub holds 65,536 characters.
 const maxFullSize, maxEntriesSize = 40 << 10, 50 << 10
 
 // list writes findings as a numbered list. For the first open findings, the situation and both answers are unfolded.
@@ -41,8 +41,8 @@ func (m *markdown) list(all []finding, open int) {
 	}
 }
 
-// entry writes what differs, the situation and both answers. The steps that lead to it, its other differences and the replay command
-// are always folded.
+// entry writes one finding of the Markdown summary: what differs, the situation and both answers. The steps that lead to it, its other differences
+// and the replay command are always folded.
 func (m *markdown) entry(number string, f *finding, open bool) {
 	indent := strings.Repeat(" ", len(number))
 	fmt.Fprintf(m, "\n%s%s, in %s\n", number, f.heading(), f.extent())
@@ -188,13 +188,13 @@ func (f *finding) remark() string {
 
 // leadUp returns the lines of a transcript that ends with the finding's step, and has the earlier steps that explain it.
 func (f *finding) leadUp(step *evidence.StepEntry) []string {
-	if f.isCell() { // a cell depends on no earlier row
+	if f.isCell() { // a call in a sheet depends on no earlier row
 		return []string{readable(step.Text)}
 	}
 	return withSlots(transcript(f.first, step))
 }
 
-// leadUp is how many earlier steps an entry shows.
+// leadUp is how many earlier steps the Markdown summary shows for a finding.
 const leadUp = 5
 
 // transcript returns the set-up and the last steps before a step, each with the first line of its answer, and then the whole step.
@@ -312,7 +312,8 @@ func (f *finding) changed(s *evidence.Summary, step *evidence.StepEntry) []strin
 	return out
 }
 
-// ownRows empties each run of differing rows that does not show the finding, if another entry has added or missing fields in the same step.
+// ownRows keeps only the finding's own rows in the diff of a step, if another finding has added or missing fields in that same step. It blanks each
+// block of differing rows that does not show this finding.
 func (f *finding) ownRows(rows []Row) []Row {
 	if f.hits == nil || f.isCell() || !slices.ContainsFunc(f.first.Differences, func(d evidence.Difference) bool {
 		return d.Line == f.line && causekey.Parse(d.Cause).OfFields() && !slices.Contains(f.causes, d.Cause)

@@ -52,7 +52,8 @@ func sightings(s *evidence.Summary) []evidence.CaseEntry {
 	})
 }
 
-// sightingTitle says what has failed in a sighting. In a public summary, which withholds that, it returns a general phrase.
+// sightingTitle says what has failed in a fuzzer's finding that reruns have hardly ever shown again. In a public summary, which withholds that, it
+// returns a general phrase.
 func sightingTitle(c *evidence.CaseEntry) string {
 	if c.Cause == outcome.Shipped || c.Cause == outcome.MayHaveShipped {
 		return "a failure that may be in both builds"
@@ -64,7 +65,7 @@ func sightingTitle(c *evidence.CaseEntry) string {
 // repeat.
 func asides(s *evidence.Summary) (out []fact) {
 	for _, r := range s.Ruled() {
-		if s.Campaign != nil && r.Cases[0].Bad() && r.Title != outcome.Shipped { // it is among the findings
+		if s.Campaign != nil && r.Cases[0].Bad() && r.Title != outcome.Shipped { // it is listed among the findings already
 			continue
 		}
 		name, where := "inherited", r.Cases[0].Case

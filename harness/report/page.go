@@ -26,10 +26,10 @@ type pageData struct {
 	Omitted         []string
 	Coverage        []coverageRow
 	Scores          []scoreView
-	Words           []outcome.Word // those that occur
+	Words           []outcome.Word // the words of a result that the cases have, such as same or changed
 	Causes          []causeView    // the most severe first
 	More            []causeView    // causes that do not fit on the first screen
-	Open            []causeView    // faults of the reference and of the harness, which say nothing about the target
+	Open            []causeView    // failures of the reference or the harness, which say nothing about the target
 	Accepted        []causeView
 	Flaky           []flakyView
 	Areas           []areaView
@@ -44,7 +44,7 @@ type flakyView struct {
 
 type fact struct{ Name, Value string }
 
-// tally counts cases by word.
+// tally counts cases by the word of their result, such as same or changed.
 type tally struct {
 	Name   string
 	Anchor anchor
@@ -66,7 +66,7 @@ type areaView struct {
 	Cases []*caseView
 }
 
-// Open reports whether a case of the area starts expanded.
+// Open reports whether a case in the directory starts expanded.
 func (a areaView) Open() bool {
 	return slices.ContainsFunc(a.Cases, func(c *caseView) bool { return c.Open })
 }
@@ -95,7 +95,7 @@ func newPage(s *evidence.Summary) *pageData {
 	for _, c := range causes(s, cases, ids) {
 		switch {
 		case c.Cases != nil && !slices.ContainsFunc(c.Cases, func(c *caseView) bool { return !hasPage(c.CaseEntry) }):
-			for _, shown := range c.Cases { // [pageData.BugPages] has them instead
+			for _, shown := range c.Cases { // these cases are shown in [pageData.BugPages] instead
 				shown.Shows = nil
 			}
 		case c.Known != "":

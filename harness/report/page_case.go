@@ -18,7 +18,7 @@ type caseView struct {
 	*evidence.CaseEntry
 	Word     outcome.Word
 	Anchor   anchor
-	Name     string // without the area
+	Name     string // without its directory
 	Took     string
 	Topic    string // the title of its scenario, if it has one
 	Why      string // the cause, if no diff shows it

@@ -37,7 +37,7 @@ type causeView struct {
 // diffLine is a line of an answer. Its class is want or got if only one side has it.
 type diffLine struct{ Class, Text string }
 
-// otherView is a further difference that an entry stands for.
+// otherView is a further difference that is listed under the same cause on the page.
 type otherView struct {
 	Title string
 	In    *caseView
@@ -49,8 +49,8 @@ var kindMarks = map[string]string{
 	"oracle-crash": "oracle crash", "oracle-hang": "oracle hang", "oracle-corrupt": "oracle broken state",
 }
 
-// causes returns the entries of the run, the most severe first, each with its cases. An old summary may have no causes; its failed cases are then
-// grouped by their output.
+// causes returns the things to fix in the run, the most severe first, each with its cases. An old summary may have no causes; its failed cases
+// are then grouped by their output.
 func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 	var out []*causeView
 	byKey := map[string]*causeView{}
@@ -60,11 +60,12 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 			c.Severity = causekey.SeverityOf(e.Cause).String()
 		}
 		if c.Mark != "" {
-			// In "target: crash at SPUBLISH: server crashed", the mark already says the first words.
+			// In a title such as "target: crash at SPUBLISH: server crashed", the words before " at " only repeat c.Mark.
 			if _, at, ok := strings.Cut(c.Title, " at "); ok {
 				c.Title = at
 			}
-			// "assertion cluster.c nodes != NULL", unless the server left no report and the key repeats the title.
+			// The name of a crash gives its location, such as "assertion cluster.c nodes != NULL". If the server left no report, the name only
+			// repeats the title.
 			if first, _, _ := strings.Cut(c.Name(), " "); strings.HasSuffix(e.Kind, "-crash") && !strings.Contains(c.Title, first+" ") {
 				c.Where = c.Name()
 			}
@@ -161,7 +162,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 				continue // it shows another cause
 			}
 			c.Short = c.First.Steps[i].Delta.short()
-			if shares(c, out) { // the step's first difference may be another's
+			if shares(c, out) { // the step's first difference may belong to another cause
 				c.Short = shortOfTitle(c.Title)
 			}
 			if len(c.Short.Want)+len(c.Short.Got) > 0 {

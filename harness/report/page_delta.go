@@ -74,7 +74,7 @@ func newDelta(s *evidence.StepEntry, who map[string]string) delta {
 	return d
 }
 
-// answerOf returns the lines of the recording's, the oracle's or the target's answer, without any fault.
+// answerOf returns the lines of the recording's, the reference's or the target's answer, without the text of any failure.
 func answerOf(s *evidence.StepEntry, source string) []string {
 	a := s.Target
 	switch source {

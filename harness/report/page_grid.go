@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// gridView is the matrix of a run: a row for each command, and a group of columns for each case.
+// gridView is the table of a run's sheets: a row for each command, and a group of columns for each case.
 type gridView struct {
 	Counts string
 	Groups []gridGroup
@@ -18,7 +18,7 @@ type gridView struct {
 	Differing, Rest []gridRow
 }
 
-// gridGroup is the situations of one case.
+// gridGroup is the columns of one sheet. Each column is a situation, such as a migrating slot.
 type gridGroup struct {
 	Name    string
 	Columns []string
@@ -48,7 +48,7 @@ type gridRow struct {
 	Marks []string // for each group
 }
 
-// Grid returns nil if no case of the run has cells.
+// Grid returns the table of the run's sheets, or nil if no case of the run is a sheet.
 func (p *pageData) Grid() *gridView {
 	view, names := new(gridView), map[string]bool{}
 	var cells outcome.Tally

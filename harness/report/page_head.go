@@ -30,7 +30,7 @@ func sides(s *evidence.Summary) (target, against string) {
 	return target, against
 }
 
-// worst returns the verdict whose color the result has.
+// worst returns the verdict whose color the run's result is shown in: pass, fail or unknown, according to the exit code.
 func worst(s *evidence.Summary) verdict.Verdict {
 	return cmp.Or(map[int]verdict.Verdict{outcome.ExitOK: verdict.Pass, outcome.ExitDifferent: verdict.Fail}[s.ExitCode], verdict.Unknown)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// sequence is the sequence diagram of a case, up to the difference. Each actor has a lane, and each message is a labeled arrow between
-// lanes.
+// sequence is the sequence diagram of a case, up to the difference. Each actor has a lane (a vertical line), and each message is a
+// labeled arrow between lanes.
 type sequence struct {
 	Lanes []string
 	Rows  []event
@@ -28,10 +28,11 @@ type event struct {
 	Wrong string
 }
 
-// client is the lane of the harness, which sends the commands.
+// client names the harness, which sends the commands, in a sequence diagram.
 const client = "client"
 
-// laneWidth is the distance between lanes, and midRow the vertical offset of an arrow in its row.
+// laneWidth is the distance between the actors' vertical lines in a sequence diagram, and midRow the vertical offset of an arrow in
+// its row.
 const (
 	laneWidth = 40
 	midRow    = 10
@@ -63,7 +64,7 @@ func newSequence(c *evidence.CaseEntry) sequence {
 	return s
 }
 
-// arrow is the arrow from one lane to another as SVG, or a square on a lane.
+// arrow returns the SVG path of an arrow from one actor's line to another's in a sequence diagram, or of a square on a single line.
 func arrow(from, to int) string {
 	x := func(lane int) int { return lane*laneWidth + laneWidth/2 }
 	switch {
@@ -78,7 +79,7 @@ func arrow(from, to int) string {
 	}
 }
 
-// drawing collects lanes and messages from the text of the steps.
+// drawing collects the actors and the messages of a sequence diagram from the text of the steps.
 type drawing struct {
 	lanes    []string
 	puppet   map[string]bool   // has every started actor; true for puppets
@@ -127,7 +128,7 @@ var within = lazyre.New(` within=\S+`)
 // sentBy extracts the sender from the first line of a packet's text form.
 var sentBy = lazyre.New(`^[A-Z_]+[0-9]* sender=\$(\w+)\.`)
 
-// step draws one step. An unknown step becomes a mark on the client's lane.
+// step draws one step. An unknown step becomes a mark on the client's line of the diagram.
 func (d *drawing) step(text string, e event) {
 	first, input, _ := strings.Cut(text, "\n")
 	words := strings.Fields(first)

@@ -32,7 +32,7 @@ func progressText(s *evidence.Summary, opts Options) string {
 		counts = append(counts, fmt.Sprint(len(changes), " ", trend))
 		switch {
 		case isReplay || opts.Verbose:
-		case trend == overview.NewlyReached || trend == overview.NotReached: // a baseline alone causes these
+		case trend == overview.NewlyReached || trend == overview.NotReached: // a change of the baseline alone causes these trends
 			continue
 		default:
 			changes = changes[:min(len(changes), maxChanges)]

@@ -56,15 +56,15 @@ func shortIDs(text string) string {
 	})
 }
 
-// effects has a phrase for each kind of line that can follow the reply in a cell of the matrix, such as what a replica has received.
+// effects has a phrase for each kind of line that can follow the reply to one call of a sheet, such as what a replica has received.
 var effects = map[string]string{
 	causekey.Counted:    "What %s adds to the counts in `INFO`",
 	causekey.Replicated: "What a replica receives for %s",
 	causekey.Afterwards: "The node's flags, master and slots after %s",
 }
 
-// sentence says in Markdown what differs in a hit, such as "The answer to `GET k`: nil, not `:1`". With change, it says "now" and "before", as suits
-// two releases.
+// sentence says in Markdown what one difference is, such as "The answer to `GET k`: nil, not `:1`". With change, it says "now" and "before", as
+// suits two releases.
 func sentence(h evidence.Hit, change bool) string {
 	k := causekey.Parse(h.Cause)
 	now, before := "", ", not "
@@ -111,7 +111,7 @@ func sentence(h evidence.Hit, change bool) string {
 	default:
 		subject = "The answer to " + subject
 	}
-	switch wanted, given := strings.Split(h.Cell.Want, "\n"), strings.Split(h.Cell.Got, "\n"); { // later lines have only moved
+	switch wanted, given := strings.Split(h.Cell.Want, "\n"), strings.Split(h.Cell.Got, "\n"); { // a missing or extra line shifts the later ones
 	case len(given) < len(wanted) && slices.Contains(wanted, h.Got) && slices.Index(wanted, h.Want) > 0 && !slices.Contains(given, h.Want):
 		return fmt.Sprintf("%s %slacks the line %s", subject, now, spoken(h.Want))
 	case len(given) > len(wanted) && slices.Contains(given, h.Want) && slices.Index(given, h.Got) > 0 && !slices.Contains(wanted, h.Got):
@@ -124,8 +124,8 @@ func sentence(h evidence.Hit, change bool) string {
 	return fmt.Sprintf("%s: %s%s%s%s", subject, now, got, before, want)
 }
 
-// counterName returns the full name of the counter that a hit is about, such as the calls of one command. The hit's cause has only the counter's
-// family.
+// counterName returns the full name of the counter that a difference is about, such as "cmdstat_get.calls". Its cause has only the counter's family,
+// such as "cmdstat.calls".
 func counterName(h evidence.Hit, family string) string {
 	for _, p := range h.In.Phases {
 		for i := range p.Bad {
@@ -140,7 +140,8 @@ func counterName(h evidence.Hit, family string) string {
 	return family
 }
 
-// isInside reports whether a hit quotes only a part of two answers. The lines of a cell may also be several replies.
+// isInside reports whether a difference quotes only a line from inside two longer replies, such as an element of an array. In a sheet, the lines of
+// one call's answer may also be several separate replies, which does not count.
 func isInside(h evidence.Hit) bool {
 	want, got := strings.Split(h.Cell.Want, "\n"), strings.Split(h.Cell.Got, "\n")
 	if _, step := badStep(h.In, h.Line); h.Cell.Call == "" && step != nil {
@@ -225,7 +226,7 @@ func spoken(line string) string {
 	return code(safetext.Ellipsis(readable(line), longLine))
 }
 
-// situations explains the words in the name of a column of the matrix. Those that only select calls have none.
+// situations explains the words in the name of a sheet's column, such as "migrating". Words that only select calls have no explanation.
 var situations = map[string]string{
 	"own": "the keys are in a slot of this shard", "foreign": "the keys are in a slot of another shard",
 	"migrating": "the slot is migrating", "importing": "the slot is being imported", "unassigned": "the slot has no owner",
@@ -236,7 +237,7 @@ var situations = map[string]string{
 	"paused": "writes are paused", "follow": "the cursor is followed to its end",
 }
 
-// situation puts the name of a cell's column into words, such as "the slot is migrating; after ASKING". It says nothing about keys if the call has
+// situation puts the name of a sheet's column into words, such as "the slot is migrating; after ASKING". It says nothing about keys if the call has
 // none, which shows in that it has no hash tag.
 func situation(c verdict.Cell) string {
 	var words []string

@@ -62,8 +62,8 @@ func printsScore(s *evidence.Summary, opts Options) bool {
 	return scored(s) && (refkind.OfStored(s.Oracle, s.Policy) != refkind.OtherBuild || opts.Verbose)
 }
 
-// scoreForScripts returns the table of profiles among the lines for scripts, whose columns must not change. "not run" includes the skipped
-// cases, so that every case is in one cell.
+// scoreForScripts returns the table of profiles among the lines for scripts, whose columns must not change. "not run" includes the skipped cases,
+// so that every case is in exactly one column.
 func scoreForScripts(s *evidence.Summary) []string {
 	line := func(cells ...any) string {
 		return strings.TrimSpace(fmt.Sprintf("%-9s  %6v  %6v  %5v  %7v  %s", cells...))
@@ -83,7 +83,7 @@ func scoreForScripts(s *evidence.Summary) []string {
 	return lines
 }
 
-// withoutProfile returns the cases that count for no profile, such as the entries for a gate's episodes.
+// withoutProfile returns the cases that count for no profile, such as the results that stand for a gate's episodes.
 func withoutProfile(s *evidence.Summary) (cases []*evidence.CaseEntry) {
 	for i := range s.Cases {
 		if c := &s.Cases[i]; !slices.ContainsFunc(s.Profiles, func(p evidence.Score) bool { return p.Profile == c.Profile }) {
@@ -143,7 +143,7 @@ type scoreView struct {
 	Next string
 }
 
-// ProfileHeading is [profileHeading].
+// ProfileHeading returns the heading of the first column of the table of profiles, for the page's template.
 func (p *pageData) ProfileHeading() string { return profileHeading(p.Summary) }
 
 // otherRow names the row for cases without a profile. A stopped run knows no profile for the cases that it did not start.

@@ -148,7 +148,7 @@ func (f *finding) summary() string {
 		return at
 	case f.notRun || !grouped:
 		return firstLine(f.title)
-	case f.change && len(f.members()) > 1 && key.Swap() == "" && g.Theme != causekey.MissingCommands: // the others need not share its theme
+	case f.change && len(f.members()) > 1 && key.Swap() == "" && g.Theme != causekey.MissingCommands: // other commands may differ in other ways
 		return firstLine(f.title) + "; also " + f.alike()
 	case len(f.members()) > 1 || g.Theme == causekey.MissingCommands:
 		return causekey.List(g.Theme, f.members())

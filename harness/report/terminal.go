@@ -409,7 +409,7 @@ func (t *terminal) progress() string {
 		parts = append(parts, fmt.Sprintf("%d to confirm", t.waiting))
 	}
 	line := strings.Join(parts, ", ")
-	if t.opts.HideShipped { // the cases that crash a server are those that stay
+	if t.opts.HideShipped { // a case that crashes a server stays in the list, which would give it away
 		return line
 	}
 	return line + "  " + faint.Render(strings.Join(t.running, " "))

@@ -33,7 +33,7 @@ func untested(s *evidence.Summary) (parts []untestedPart) {
 	if u.Coverage != nil {
 		parts = coverageParts(s)
 	}
-	// The bundled node has no commands of its own, and every server has many unused directives.
+	// The bundled node has no commands of its own, and every server has many unused redis.conf directives. So those lists are minor.
 	bundled := s.Target != nil && s.Target.How == oracle.Bundled
 	return slices.Concat(parts, nameParts(u.Commands, "command", "sends", bundled), nameParts(u.Directives, "directive", "sets", true))
 }
@@ -143,8 +143,8 @@ func gapAnnotations(s *evidence.Summary) (out []string) {
 	return out
 }
 
-// nameParts returns the parts about commands or directives that no case uses, or that only the target has. Without a live reference there is only one
-// list, and minorAlone says whether that list is minor.
+// nameParts returns the sentences about the commands or redis.conf directives that no case uses, or that only the target has. Without a live
+// reference there is only one list, and minorAlone says whether it gets [untestedPart].Minor.
 func nameParts(n *evidence.Names, noun, verb string, minorAlone bool) (parts []untestedPart) {
 	if n == nil {
 		return nil
@@ -186,7 +186,7 @@ func Untested(s *evidence.Summary) (lines []string) {
 // longRanges matches a list of more than two ranges of lines.
 var longRanges = lazyre.New(`(:[0-9-]+,[0-9-]+)(,[0-9-]+)+`)
 
-// untestedInShort returns the Markdown of the urgent parts, and of the others that have something to name.
+// untestedInShort returns the Markdown for what a run did not test: the urgent sentences, and the others that have something to name.
 func untestedInShort(s *evidence.Summary) (urgent, more []string) {
 	const maxItems, maxItemWords = 3, 6
 	for _, p := range untested(s) {
@@ -242,5 +242,5 @@ func firstItems(items []string, limit int, format func(string) string) (out []st
 	return out
 }
 
-// NotTested returns the parts for the page.
+// NotTested returns the sentences about what the run did not test, for the HTML page.
 func (p *pageData) NotTested() []untestedPart { return untested(p.Summary) }

@@ -11,7 +11,7 @@ import (
 
 // This file gives each case and finding one of the seven words of package outcome.
 
-// wordOf returns the word of a case.
+// wordOf returns the word of a case's result, such as same or changed.
 func wordOf(c *evidence.CaseEntry) outcome.Word {
 	switch {
 	case c.Ruling != "" && !c.Outcomes.Has(outcome.Different):
@@ -36,7 +36,7 @@ func stepsAndEnd(c *evidence.CaseEntry) (all outcome.Tally) {
 	return all
 }
 
-// excuseOf returns the word of a case that passes although something has differed in it.
+// excuseOf returns the word, such as accepted, for a case that passes although something has differed in it.
 func excuseOf(c *evidence.CaseEntry) outcome.Word {
 	counts := stepsAndEnd(c).ByWord()
 	for _, w := range []outcome.Word{outcome.WordAccepted, outcome.WordInherited, outcome.WordUnclear, outcome.WordSame, outcome.WordNotCompared} {
@@ -57,7 +57,7 @@ func didNotRepeat(c *evidence.CaseEntry) bool {
 	return false
 }
 
-// reasonOf says plainly why a case has a word. It is empty if the word says it all.
+// reasonOf says plainly why a case's result has its word, such as unclear. It is empty if the word says it all.
 func reasonOf(c *evidence.CaseEntry, w outcome.Word) string {
 	for _, tally := range []outcome.Tally{c.Outcomes.Ends, c.Outcomes.Steps} {
 		for _, r := range outcome.All() {
@@ -78,7 +78,7 @@ func casesByWord(s *evidence.Summary) outcome.ByWord {
 	return counts
 }
 
-// wordsIn returns the words that the cases of a run have.
+// wordsIn returns the words of a result, such as same and changed, that the cases of a run have.
 func wordsIn(s *evidence.Summary) []outcome.Word {
 	counts := casesByWord(s)
 	return slices.DeleteFunc(outcome.Words(), func(w outcome.Word) bool { return counts[w] == 0 })
@@ -111,7 +111,7 @@ func (f *finding) label() string {
 	return strings.ToUpper(word)
 }
 
-// meaning explains the word of a finding that is not simply the target's fault. It is empty for any other.
+// meaning explains the word of a finding for which the target is not simply to blame, such as inherited. It is empty for any other finding.
 func (f *finding) meaning() string {
 	switch w := f.word(); w {
 	case outcome.WordUnclear:

@@ -15,7 +15,7 @@ import (
 
 // This file helps the author of an unfinished server: it moves the findings to the top that must be fixed first, and says in a sentence what is wrong.
 
-// maxBlockers is how many failed set-ups come before the differences.
+// maxBlockers is how many failed set-ups, which keep cases from running, are listed before the differences.
 const maxBlockers = 3
 
 // formsClusters matches the commands without which a client such as redis-cli cannot form a cluster or migrate a slot.
@@ -32,7 +32,7 @@ type precedence struct {
 const (
 	tierOther        = iota
 	tierSetUp        // a failed set-up that keeps many cases from running
-	tierClusterSetUp // the same, and it keeps clients from forming a cluster too
+	tierClusterSetUp // such a set-up that also keeps clients from forming a cluster
 	tierRouting
 	tierCrash
 )
@@ -53,7 +53,7 @@ func leadWithWorst(list []finding) {
 		switch f, n := &list[i], counts[i]; {
 		case f.fatal:
 			f.lead = precedence{tier: tierCrash}
-		case f.severity == causekey.Routing && f.count > 1 && causekey.Parse(f.causes[0]).ShowsWhereKeysAre(): // one case may be an odd one
+		case f.severity == causekey.Routing && f.count > 1 && causekey.Parse(f.causes[0]).ShowsWhereKeysAre(): // a single case may be an exception
 			f.lead = precedence{tier: tierRouting}
 		case n >= least:
 			f.lead = precedence{tier: tierSetUp, blockedCases: n}
