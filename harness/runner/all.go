@@ -46,8 +46,8 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 	return results
 }
 
-// StartingThrough returns a copy of cfg whose servers wait for starts before they start. Cases that share starts thus limit how many servers start at
-// once.
+// StartingThrough returns a copy of cfg whose servers start only when the argument starts admits them. Cases that share that argument thus limit how
+// many servers start at once.
 func (cfg Config) StartingThrough(starts suite.Gate) Config {
 	cfg.starts = starts
 	return cfg

@@ -12,10 +12,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// An invariant that the probe has found broken on a new node would fail every case at its first step. So a breach of such an invariant is only noted
-// while a case runs, and just one case of the suite fails for it afterward.
+// An invariant that the probe has found broken on a new node, before any input, is called always broken. It would fail every case at its first step.
+// So a breach (a failed check) of such an invariant is only noted while a case runs, and just one case of the suite fails for it afterward.
 
-// alwaysBroken returns the invariants that the probe has found broken on either side.
+// alwaysBroken returns the invariants that the probe has found broken on a new node of either side, before any input.
 func (cfg Config) alwaysBroken() []failure.Signature {
 	switch p := cfg.Probed; {
 	case p == nil || cfg.Explore || p.spares(checks.AllInvariants):
@@ -34,11 +34,12 @@ type breachKind struct {
 	inReference, inTarget bool
 }
 
-// reporters maps each kind of breach to the name of the case that reports it. The same case also reports that breach in its reruns.
+// reporters maps each invariant that even a new node breaks (a [breachKind]) to the name of the one case that reports it for the suite. The same case
+// also reports it in its reruns.
 type reporters struct{ cases sync.Map }
 
-// claim reports whether the case with this name is the one to report a kind of breach. The first case that asks is. Outside a suite p is nil, and
-// every case reports its breaches.
+// claim reports whether the case with this name is the one to report an invariant that even a new node breaks. The first case that asks gets that
+// job. Outside a suite p is nil, and every case reports such invariants.
 func (p *reporters) claim(kind breachKind, name string) bool {
 	if p == nil {
 		return true
@@ -47,8 +48,9 @@ func (p *reporters) claim(kind breachKind, name string) bool {
 	return first == name
 }
 
-// reportBreaches counts the checks that were skipped because their invariant is always broken. For each such invariant that this case is the one to
-// report, it fails one step. A breach that the baseline accepts is noted in every case, because the entry may hold for some cases only.
+// reportBreaches counts the failed checks that were set aside because their invariant was known to be broken. For each invariant that even a new node
+// breaks, it fails one step if this case is the one to report it. If the baseline accepts the broken invariant, it is noted in every case, because
+// the baseline's entry may hold for some cases only.
 func (r *run) reportBreaches() {
 	breaches := r.sides.Breaches()
 	r.res.Facts.Add(outcome.AlreadyBroken, len(breaches))
@@ -72,14 +74,14 @@ func (r *run) reportBreaches() {
 	}
 }
 
-// isListedBreach reports whether the baseline would accept a step if it failed for its breaches.
+// isListedBreach reports whether the baseline would accept a step if it failed for the broken invariants that were set aside after it.
 func (r *run) isListedBreach(step verdict.Step) bool {
 	step.Verdict = verdict.Fail
 	return r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, &step)
 }
 
-// markAlwaysBroken marks the causes of a breach as always broken. Unless a baseline entry matches them as they are (listed), their keys lose the
-// command that came before, so that a key is the same whichever case reports it.
+// markAlwaysBroken marks causes as those of an invariant that even a new node breaks. Unless a baseline entry matches them as they are (listed),
+// their keys lose the command that came before, so that a key is the same whichever case reports it.
 func markAlwaysBroken(causes []verdict.Cause, listed bool) {
 	for i := range causes {
 		causes[i].Subject = causekey.AlwaysBroken
@@ -90,8 +92,8 @@ func markAlwaysBroken(causes []verdict.Cause, listed bool) {
 	}
 }
 
-// withBreaches returns a copy of a step that has the breaches with the given signature that were noted after that step, and the kind of those
-// breaches.
+// withBreaches returns a copy of a step in which a side has failed if it broke the invariant with the given signature after that step. The returned
+// kind says which sides did.
 func withBreaches(step verdict.Step, signature failure.Signature, breaches []execute.Breach) (verdict.Step, breachKind) {
 	kind := breachKind{signature: signature}
 	with := func(a *verdict.Answer, side verdict.Source) (_ *verdict.Answer, isBroken bool) {

@@ -25,11 +25,11 @@ type Config struct {
 	Target oracle.Driver
 	// Seed determines the ids of puppets. Equal seeds give equal traffic.
 	Seed uint64
-	// Mode is strict or hardened, and is part of the digests. In hardened mode the target's nodes start with the directive `mode hardened`,
-	// and may differ from the oracle where their ledger gives a reason.
+	// Mode is strict or hardened, and is part of the digests. In hardened mode the target's nodes start with the redis.conf directive `mode
+	// hardened`, and may differ from the reference where their ledger (the file in which they record each defense) gives a reason.
 	Mode string
-	// Pace is how many times faster than real time the target's clock may run while a step waits, if its driver supports that. Zero means
-	// 1. It must be 1 with a live oracle, because Redis runs in real time.
+	// Pace is how many times faster than real time the target's clock may run while a step waits, if its driver supports that. Zero means 1. It must
+	// be 1 with a live reference, because Redis runs in real time.
 	Pace int
 	// Known accepts a failed case entirely, whatever its differences. It may be nil.
 	//
@@ -52,29 +52,29 @@ type Config struct {
 	Like func(c *scenario.Case) []*panel.Recording
 	// ReferenceLacks are features that the reference does not have. A case that needs one cannot pass, whatever both sides answer.
 	ReferenceLacks feature.Set
-	// Omit is removed from the packets that puppets receive before answers are compared.
+	// Omit names the parts of packets that are removed from what puppets receive, before answers are compared.
 	Omit bus.Omit
 	// OmitIn, if set, replaces Omit with what it returns for the case.
 	OmitIn func(c *scenario.Case) bus.Omit
 	// Proven caches the nodes.conf files that a server has already started from, so that cases which end in the same state skip that check.
 	// If it is nil, every case makes the check.
 	Proven *Proven
-	// TrustRecording skips what recording has already proven about an oracle of the recorded version: its invariants, the restart from
-	// its last nodes.conf and most polls of a hold. Its answers are still compared. It does not apply to loose files, which may be
-	// findings of exactly these faults.
+	// TrustRecording skips what recording has already proven about a reference of the recorded version: its invariants, the restart from its last
+	// nodes.conf and most polls of a hold step. Its answers are still compared. It does not apply to case files outside the suite, which may be
+	// findings of exactly such failures.
 	TrustRecording bool
 	// Substitute is set if Oracle is another patch release of Redis, which runs only because 8.6.3 is not available. The target may then answer a case
 	// as that release does, or as recorded.
 	Substitute bool
-	// Unrecorded is not nil if Oracle is not a build that was recorded, so that its version does not say which bugs it has. The matrix then leaves out
-	// only the cells for bugs that Oracle actually shows, which Unrecorded caches.
+	// Unrecorded is not nil if Oracle is not a build that was recorded, so that its version does not say which bugs it has. Sheets then leave out
+	// only the calls that trigger bugs that Oracle actually shows, which Unrecorded caches.
 	Unrecorded *ShownBugs
 	// Reused, if set, starts servers like Oracle's, but may hand out ones that earlier cases have used, which saves time. Where TrustRecording
 	// applies, it replaces Oracle in simple cases. If a reused server does not answer as recorded, the case is rerun with Oracle. The target's servers
 	// are always fresh.
 	Reused oracle.Driver
-	// Explore compares the target with the oracle alone. Expected blocks then serve only as the conditions of wait and hold. If the oracle
-	// itself does not meet such a condition, later steps depend on timing, and the case ends as unknown. Explore needs a live oracle.
+	// Explore compares the target with the reference alone. Expected blocks then serve only as the conditions of wait and hold. If the reference
+	// itself does not meet such a condition, later steps depend on timing, and the case ends as unknown. Explore needs a live reference.
 	Explore bool
 	// Patience is the extra time that a side gets to meet a wait's condition, or to receive anything, once the other side has. It applies
 	// only with Explore.
@@ -84,10 +84,10 @@ type Config struct {
 	Lag time.Duration
 	// Lie injects a fault into what the target's nodes send to clients and puppets. It may be nil.
 	Lie *liar.Fault
-	// Snapshot compares the facts of all nodes after the last step. It needs a live oracle.
+	// Snapshot compares the facts of all nodes after the last step. It needs a live reference.
 	Snapshot bool
-	// OldChecks leaves out the checks that are newer than baseline formats 1 and 2: facts that only the oracle shows, directives and queries that only
-	// the target refuses, and missing replies in target-only cases.
+	// OldChecks leaves out the checks that are newer than baseline formats 1 and 2: facts that only the reference shows, redis.conf directives and
+	// queries that only the target refuses, and missing replies in target-only cases.
 	OldChecks bool
 	// OnlyNew compares two builds with each other, and with nothing else. No version and no recording decides, both sides get the same set-up and
 	// checks, and a case goes on past a failed step wherever it can. An inherited failure does not stop RunAll.
@@ -112,11 +112,12 @@ type Config struct {
 	inSuite      bool           // [RunAll] runs the case
 	onlyCounts   bool           // the case is repeated for its counters
 	survivesOnly bool           // the case is target-only for this run, and its steps may go unanswered
-	// asked is set if the judge runs the oracle alone. The oracle then gets the checks after the last step even if it has departed from the recording.
+	// asked is set if the judge runs the reference alone. The reference then gets the checks after the last step even if it has departed from the
+	// recording.
 	asked          bool
-	despiteMissing bool // see [Probed.TryAnyway]
-	// reporters says which case of a suite reports an invariant that is always broken; it is nil outside a suite. reportsNoBreach is set in a rerun
-	// that only samples a value, and so reports no such invariant. See always_broken.go.
+	despiteMissing bool // the case runs although it needs a missing command; see [Probed.TryAnyway]
+	// reporters says which case of a suite reports an invariant that even a new node breaks, so that it does not fail every case; it is nil outside a
+	// suite. reportsNoBreach is set in a rerun that only samples a value, and so reports no such invariant. See always_broken.go.
 	reporters       *reporters
 	reportsNoBreach bool
 	// These are for two builds, which repeat a case without the steps that have ended it. leftOut has the lines of those steps, and repeats counts the
@@ -149,8 +150,8 @@ func (cfg Config) against(reference refkind.Kind) Config {
 	return cfg
 }
 
-// trusts reports whether [Config.TrustRecording] applies to the oracle d, so that checks on it can be skipped. Any reference other than Redis 8.6 gets
-// the same checks as the target, because the commands of those checks can change its answers. For example, Valkey lists slots twice in the first
+// trusts reports whether [Config.TrustRecording] applies to the reference d, so that checks on it can be skipped. Any reference other than Redis 8.6
+// gets the same checks as the target, because the commands of those checks can change its answers. For example, Valkey lists slots twice in the first
 // CLUSTER NODES after CLUSTER SHARDS.
 func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
 	return cfg.TrustRecording && cfg.referenceKind() != refkind.OtherBuild && !c.Loose && c.Header.Recorded == d.Identity().Short() && !isForeign(c, d)

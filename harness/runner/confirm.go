@@ -54,7 +54,7 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 	trial.AsRecorded = !trial.Own && cfg.referenceKind() != refkind.OtherBuild && !isForeign(c, cfg.Oracle)
 	trial.Reference = func(ctx context.Context) *verdict.Result {
 		alone := cfg.referenceAlone(c)
-		alone.reportsNoBreach = false // a control shows all that the reference has
+		alone.reportsNoBreach = false // this run must show every failure that the reference has
 		return Run(ctx, cfg.whole(c), alone)
 	}
 	trial.Target = func(ctx context.Context) *verdict.Result {
@@ -134,7 +134,7 @@ func (cfg Config) takesSnapshots() bool {
 	return cfg.Snapshot && !(p.isPair() && p.AvoidsQueries())
 }
 
-// referenceAlone returns the configuration that runs a case on the oracle, with the same input as in a run on both sides.
+// referenceAlone returns the configuration that runs a case on the reference, with the same input as in a run on both sides.
 func (cfg Config) referenceAlone(c *scenario.Case) Config {
 	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: Strict, Omit: cfg.Omit, OldChecks: cfg.OldChecks, starts: cfg.starts}
 	alone.Unrecorded, alone.SkipEnd, alone.asked, alone.reportsNoBreach = cfg.Unrecorded, cfg.SkipEnd, true, true
@@ -166,7 +166,7 @@ func Repeat(ctx context.Context, c *scenario.Case, cfg Config, times int) []*ver
 	return judge.Repeat(context.WithoutCancel(ctx), times, 4, func(int) *verdict.Result { return Run(ctx, c, cfg) })
 }
 
-// OracleAnswer returns the oracle's answer to the step on a line, or nil if that step did not run.
+// OracleAnswer returns the reference's answer to the step on a line, or nil if that step did not run.
 func OracleAnswer(r *verdict.Result, line int) *verdict.Answer {
 	for i := range r.Steps {
 		if r.Steps[i].Line == line {

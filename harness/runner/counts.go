@@ -37,13 +37,13 @@ type counting struct {
 	held   map[*verdict.Result]*heldCase
 	// unbegun counts the cases that have not started yet, and trying the cases that are being rerun.
 	unbegun, trying int
-	// Both maps are keyed by the family of a counter. prepared has the families for which one case already has enough reruns to confirm a change.
-	// confirmed has the changes that the trials have confirmed.
+	// Both maps are keyed by the family of a counter, such as "cmdstat.calls" for "cmdstat_get.calls". prepared has the families for which one case
+	// already has enough reruns to confirm a change. confirmed has the changes that the trials have confirmed.
 	prepared  map[string]bool
 	confirmed map[string]changedCount
 }
 
-// heldCase is the case of a result that is held back.
+// heldCase is a case whose result is held back, because a counter differs between the builds and reruns must confirm or dismiss that.
 type heldCase struct {
 	*scenario.Case
 	// trial has the reruns of the case, and is nil before the first. turn must be held while trial is used.
@@ -81,7 +81,8 @@ func (k *counting) started(c *scenario.Case) {
 	}
 }
 
-// finished adds a result to the survey. It passes the result on to [Events].Finished, unless it has a suspect counter and must be held back.
+// finished adds a result's counters to the survey, which collects those of the whole suite. It passes the result on to [Events].Finished, unless a
+// counter differs between the builds and the result must be held back for reruns.
 func (k *counting) finished(c *scenario.Case, res *verdict.Result) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -102,8 +103,8 @@ func (k *counting) finished(c *scenario.Case, res *verdict.Result) {
 // longCase is the waiting time from which a case counts as long. Its reruns use little processor time, but would prolong the suite if they began last.
 const longCase = 10 * time.Second
 
-// isDue reports whether the reruns of a case should begin while other cases still run. Later cases dismiss or replace most suspects, so the reruns of
-// a short case wait until every case has started and the processors begin to idle.
+// isDue reports whether the reruns of a case should begin while other cases still run. Later cases dismiss or replace most suspect counters, so the
+// reruns of a short case wait until every case has started and the processors begin to idle.
 func (k *counting) isDue(c *scenario.Case) bool {
 	if cap(k.slots) == 1 || k.cfg.copies(c) == 1 {
 		return false
@@ -111,8 +112,8 @@ func (k *counting) isDue(c *scenario.Case) bool {
 	return k.unbegun <= 0 || suite.Waits(c) >= longCase
 }
 
-// suspects returns the survey's suspect counters, grouped by the result in which each is to be tried. order has those results, the simplest first.
-// k.mu is held.
+// suspects returns the counters that seem to differ between the builds, grouped by the result in which each is to be tried. order has those results,
+// the simplest first. k.mu is held.
 func (k *counting) suspects() (order []*verdict.Result, suspects map[*verdict.Result][]counts.Suspect) {
 	suspects = map[*verdict.Result][]counts.Suspect{}
 	for _, s := range k.survey.Suspects() {
@@ -167,7 +168,8 @@ func (k *counting) noteTrying(more int) {
 	}
 }
 
-// prepare makes in advance the reruns that the trials of some suspects will need. It stops for a counter that is no longer a suspect.
+// prepare makes in advance the reruns that the trials of some suspect counters will need. It stops for a counter that is no longer suspected of
+// differing.
 func (k *counting) prepare(h *heldCase, suspects []counts.Suspect) {
 	for _, s := range suspects {
 		family := counts.Family(s.Name)
@@ -189,13 +191,13 @@ func (k *counting) prepare(h *heldCase, suspects []counts.Suspect) {
 	}
 }
 
-// isListed reports whether the baseline accepts a suspect, which then needs no proof.
+// isListed reports whether the baseline accepts the difference in a counter, which then needs no proof.
 func (k *counting) isListed(h *heldCase, s counts.Suspect) bool {
 	return k.cfg.Listed != nil && k.cfg.Listed(h.Case, s.In, judge.CountStep(s.Gap))
 }
 
-// conclude runs the trials of the suspects once all cases have ended, and reports the results that were held back. If the suite was stopped, it runs
-// no trial.
+// conclude runs the trials of the counters that seem to differ, once all cases have ended, and reports the results that were held back. If the suite
+// was stopped, it runs no trial.
 func (k *counting) conclude(results []*verdict.Result) {
 	defer k.end()
 	if slices.Contains(results, nil) {
@@ -257,7 +259,7 @@ func (k *counting) try(res *verdict.Result, suspects []counts.Suspect) {
 		again.Retries = sampleRuns
 		decided := again.Decide(ctx, failed)
 		decided.Facts = res.Facts
-		k.mu.Lock() // the survey reads its results
+		k.mu.Lock() // k.survey reads the results that it was given
 		*res = *decided
 		k.mu.Unlock()
 	}

@@ -26,8 +26,8 @@ func (cfg Config) dialectOf(d oracle.Driver) bus.Dialect {
 // dialectClash is the cause of every mixed case whose two servers cannot share a cluster.
 var dialectClash = causekey.Lacking("the oracle's dialect of the bus")
 
-// clash returns why the oracle and the target cannot share the cluster of a mixed case, or "". Since 8.0 Redis sends its internal secret in
-// the extension in which Valkey sends an address, so each takes random bytes from the other.
+// clash returns why the reference and the target cannot share the cluster of a mixed case, or "". Since 8.0 Redis sends its internal secret in the
+// extension in which Valkey sends an address, so each takes random bytes from the other.
 func (r *run) clash() string {
 	if r.cfg.Probed == nil || len(r.setUp) < 2 || r.setUp[0].Dialect == r.setUp[1].Dialect || !r.traits.Mixed {
 		return ""
@@ -46,7 +46,7 @@ func (r *run) clash() string {
 }
 
 // HasBehaviorOf reports whether the probe has found that the target has the behavior that a case for Valkey is about. The target can then be compared
-// with the case's expected blocks, whatever the oracle is.
+// with the case's expected blocks, whatever the reference is.
 func (p *Probed) HasBehaviorOf(c *scenario.Case, target oracle.Identity) bool {
 	switch {
 	case p == nil || p.Dialect != bus.Valkey || !plan.ForValkey(c):
@@ -64,8 +64,8 @@ func (p *Probed) HasBehaviorOf(c *scenario.Case, target oracle.Identity) bool {
 	})
 }
 
-// byRecording reports whether a case is compared with its expected blocks although there is a live oracle. That happens if the target has the behavior
-// that the case is about, and the oracle does not.
+// byRecording reports whether a case is compared with its expected blocks although there is a live reference. That happens if the target has the
+// behavior that the case is about, and the reference does not.
 func (cfg Config) byRecording(c *scenario.Case) bool {
 	return cfg.Oracle != nil && cfg.Target != nil && cfg.referenceKind() != refkind.OtherBuild && !HasBehaviorOf(c, cfg.Oracle.Identity()) &&
 		cfg.Probed.HasBehaviorOf(c, cfg.Target.Identity())

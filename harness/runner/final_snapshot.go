@@ -40,7 +40,7 @@ func (r *run) finalSnapshot(ctx context.Context) *verdict.Step {
 // withoutSnapshot returns the outcome of the final state if no snapshot is taken of it, and otherwise "".
 func (r *run) withoutSnapshot() outcome.Outcome {
 	switch p, b := r.cfg.Probed, r.builders[verdict.Target]; {
-	case r.c.Header.TargetOnly: // the invariants are all that it promises
+	case r.c.Header.TargetOnly: // a target-only case promises only the invariants
 		return outcome.Equal
 	case matrix.IsSheet(r.c.Case):
 		return outcome.Scratch
@@ -83,7 +83,8 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 			judge.Discard(r.res)
 			return
 		}
-		// Only a live Redis can judge the state, so any other target must equal even a substitute. The bundled node imitates 8.6.3.
+		// Only a live Redis can judge the final state. So a target must equal the reference even if that is a substitute, another patch release than
+		// 8.6.3. The bundled node is exempt, because it imitates 8.6.3 itself.
 		if r.substituted() && r.cfg.Target.Identity().How == oracle.Bundled {
 			r.cfg.Proven.noteDifferences(all)
 			r.res.End = outcome.NoLiveReference

@@ -49,7 +49,7 @@ func (r *run) addGrids() {
 	}
 }
 
-// markRow adds a row to a grid. ofRow is the outcome of its step.
+// markRow records the outcome of each call of one row in a sheet's grid. ofRow is the outcome of the row's step.
 func markRow(g *verdict.Grid, cells []matrix.Cell, want, got []string, differing []int, ofRow outcome.Outcome) {
 	name := cells[0].Row.Name
 	marks := bytes.Repeat([]byte{verdict.NoCell}, len(g.Columns))

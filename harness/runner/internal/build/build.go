@@ -76,10 +76,10 @@ func (b *Builder) Failure() *topology.Error {
 	return b.failure
 }
 
-// Pending implements [execute.Builder].
+// Pending reports whether the nodes are still waiting for their topology. It implements [execute.Builder].
 func (b *Builder) Pending() bool { return b.pending }
 
-// Directives returns a directive that lets a real peer sync from a node without delay. It returns nil if the case has no real peers.
+// Directives returns a redis.conf directive that lets a real peer sync from a node without delay. It returns nil if the case has no real peers.
 func (b *Builder) Directives() [][2]string {
 	if b.method == plan.AsWritten {
 		return nil
@@ -215,7 +215,7 @@ func olderForm(args []string) []string {
 	return nil
 }
 
-// peerDirectives keep a node that stands in for a puppet from suspecting the others on a busy machine.
+// peerDirectives are redis.conf directives that keep a node that stands in for a puppet from suspecting the others on a busy machine.
 var peerDirectives = [][2]string{{"cluster-node-timeout", "60000"}}
 
 // command sends a CLUSTER command of the case, once the peer that it names is ready for it.
@@ -273,7 +273,7 @@ func located(on execute.Stage, t topology.Topology) (topology.Topology, error) {
 	return t, nil
 }
 
-// handover asks the hook for the server's own migration.
+// handover has the user's topology hook migrate a slot in the server's own way. It does nothing if there is no hook.
 func (b *Builder) handover(ctx context.Context, on execute.Stage, op *verb.Handover, t topology.Topology) error {
 	t, err := located(on, t)
 	hook, hooked := b.build.(*topology.Hook)

@@ -36,7 +36,7 @@ func (b *Builder) Mask(lines []string) (used []string) {
 	return used
 }
 
-// Align uses the oracle's answer as the expected block, for a case that has none. The target gets that answer for a step that the builder
+// Align uses the reference's answer as the expected block, for a case that has none. The target gets that answer for a step that the builder
 // replaced, and is masked against it.
 func (b *Builder) Align(step *verdict.Step) {
 	if b.want = step.Oracle.Lines; b.method != plan.AsWritten && len(step.Target.Lines) == 0 {

@@ -23,20 +23,20 @@ import (
 type Config struct {
 	// Oracle identifies the live reference. If it is nil, the expected blocks of the case stand in for the reference.
 	Oracle *oracle.Identity
-	// Foreign is set if the case was recorded from another server than the live reference. The live reference then decides alone.
+	// Foreign is set if the case was recorded from another server than the live reference. Only the live reference then says what is right.
 	Foreign bool
-	// Reference is the kind of the reference. With two builds, either build may run alone, and the reference always counts as foreign.
+	// Reference is the kind of the reference. With two builds, either build may run alone, and the reference always counts as Foreign.
 	Reference refkind.Kind
 	// Substitute is set if the live reference only stands in for the recorded server. If the substitute departs from the recording in a step in which
 	// the target differs from the substitute, the case ends as inconclusive, with [verdict.Result].Changed set.
 	Substitute bool
-	// Explore compares the target with the oracle alone. Expected blocks serve only as the conditions of wait and hold.
+	// Explore compares the target with the reference alone. Expected blocks serve only as the conditions of wait and hold.
 	Explore bool
 	// FailFast ends a case at its first failure.
 	FailFast bool
-	// OldChecks lets a target go without a reply in a target-only case, and skips a case whose directive only the target refuses.
+	// OldChecks lets a target go without a reply in a target-only case, and skips a case whose redis.conf directive only the target refuses.
 	OldChecks bool
-	// Omit is removed from received packets before they are compared.
+	// Omit names the parts that are removed from received packets before they are compared.
 	Omit bus.Omit
 	// Causes names the differences of a step, each with the reason why it is accepted, if it is. If Causes is nil, any failure ends the case.
 	Causes func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause
@@ -44,7 +44,7 @@ type Config struct {
 	// returns it with Known set if the baseline lists the cause.
 	Plan   *plan.Plan
 	Accept func(c *scenario.Case, cause verdict.Cause) verdict.Cause
-	// Defense describes the last defense that a target node has recorded, or returns "". It is nil unless the mode is hardened.
+	// Defense describes the last defense against a bad packet that a target node has recorded, or returns "". It is nil unless the mode is hardened.
 	Defense func() string
 }
 

@@ -9,8 +9,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// acceptDefended accepts the differences of a step if a hardened node has a complete ledger that records a defense allowed by the contract. No
-// defense may change the replies to data commands or the redirects, and no defense explains a missing reply to a client's command.
+// acceptDefended accepts the differences of a step if a hardened node has recorded an allowed defense against a bad packet in its ledger, the
+// file of its decisions, and that ledger is complete. No defense may change the replies to data commands or the redirects, and no defense
+// explains a missing reply to a client's command.
 func (j *Judge) acceptDefended(step *verdict.Step, causes []verdict.Cause) {
 	if j.cfg.Defense == nil || step.Faulty() || !showsCluster(j.c, step) {
 		return

@@ -16,7 +16,7 @@ func (j *Judge) Check(step *verdict.Step) {
 	step.Verdict = judgeStep(step)
 	if j.cfg.Explore && step.Verdict == verdict.Fail && !step.Faulty() && step.Oracle != nil &&
 		!slices.Equal(step.Oracle.Lines, step.Want) {
-		step.Verdict = verdict.Unknown // the oracle did not meet the condition of a wait or hold
+		step.Verdict = verdict.Unknown // the reference did not meet the condition of a wait or hold
 	}
 	j.over = j.over || step.Verdict == verdict.Fail || step.Verdict == verdict.Skip || step.Faulty() ||
 		j.cfg.Explore && step.Verdict == verdict.Unknown
@@ -28,7 +28,7 @@ func (j *Judge) Check(step *verdict.Step) {
 	}
 	// A verdict that ends the case overrides earlier ones, and unknown overrides known.
 	before := j.res.Verdict
-	if before == verdict.Fail && !fatal(step) { // see [Judge.carryOn]
+	if before == verdict.Fail && !fatal(step) { // the case has only gone on after its failure; see [Judge.carryOn]
 		return
 	}
 	if before == verdict.Pass || step.Verdict != verdict.Unknown && step.Verdict != verdict.Known ||
@@ -44,7 +44,7 @@ func (j *Judge) Check(step *verdict.Step) {
 	}
 }
 
-// accept marks a step as known if all its differences are accepted, and lets the case continue. Crashes, hangs and faults of the oracle are
+// accept marks a step as known if all its differences are accepted, and lets the case continue. Crashes, hangs and failures of the reference are
 // never accepted; nameFaults names them once the servers' logs are available.
 func (j *Judge) accept(step *verdict.Step) {
 	if fatal(step) || step.Verdict != verdict.Fail && step.Verdict != verdict.Unknown {
@@ -87,8 +87,8 @@ func (j *Judge) end(step *verdict.Step, why string) {
 	}
 }
 
-// derailed explains why a step is meaningless after an accepted difference, or returns "" if it is not. The target may lack a node or a
-// link, or the oracle may have diverged from the recording while it waited for the target.
+// derailed explains why a step is meaningless after an accepted difference, or returns "" if it is not. The target may lack a node or a link, or the
+// reference may have diverged from the recording while it waited for the target.
 func derailed(step *verdict.Step) string {
 	o, t := step.Oracle, step.Target
 	switch {
@@ -105,7 +105,7 @@ func derailed(step *verdict.Step) string {
 	return ""
 }
 
-// nameFaults adds the causes of the faults that [Judge.accept] skipped.
+// nameFaults adds the causes of the crashes, hangs and failures of the reference, which [Judge.accept] has skipped.
 func (j *Judge) nameFaults() {
 	if j.cfg.Causes == nil {
 		return
@@ -130,8 +130,8 @@ func fatal(step *verdict.Step) bool {
 	return t != nil && t.Fault != nil && (t.Fault.Kind == verdict.FaultCrash || t.Fault.Kind == verdict.FaultHang)
 }
 
-// judgeStep compares the oracle, the target and the recording. The oracle is right unless the other two agree against it. A failure of the oracle has
-// its own verdict and never counts against the target.
+// judgeStep compares the reference, the target and the recording. The reference is right unless the other two agree against it. A failure of the
+// reference has its own verdict and never counts against the target.
 func judgeStep(step *verdict.Step) verdict.Verdict {
 	o, t := step.Oracle, step.Target
 	switch {

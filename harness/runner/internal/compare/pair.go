@@ -18,7 +18,7 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 	alone := &verdict.Answer{Lines: cmp.Or(step.Oracle, step.Target).Lines}
 	o, t := cmp.Or(step.Oracle, alone), cmp.Or(step.Target, alone)
 	same := slices.Equal(o.Lines, t.Lines)
-	if !same && len(o.Lines) > 0 && len(t.Lines) > 0 { // if only one lacks something, they differ
+	if !same && len(o.Lines) > 0 && len(t.Lines) > 0 { // if only one side lacks something, that is a difference
 		o.Lacks, t.Lacks, step.Want = "", "", o.Lines
 	}
 	if !same {
@@ -75,7 +75,7 @@ func mayRefuse(st *verb.Reading) bool {
 	return verb.Has[*verb.StartNode](st) || isRestart && restart.KeepsFiles
 }
 
-// waitedInVain reports whether a step has not got what the case's file waits for.
+// waitedInVain reports whether a step that polls, or that got no reply, has ended without the answer that the case file expects.
 func waitedInVain(st *verb.Reading, got []string) bool {
 	wait, isWait := st.Op.(*verb.Wait)
 	polls := isWait && !wait.Always || verb.Has[*verb.Agree](st)

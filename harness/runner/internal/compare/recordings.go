@@ -21,11 +21,11 @@ type recordings struct {
 	any  *panel.Panel // nil without AllowAny
 	all  []*panel.Recording
 	like []*likeness
-	own  []*panel.Recording // from AllowLike, and from AllowAny the target's own series
+	own  []*panel.Recording // those of AllowLike, and those of AllowAny from the target's own release series
 	step int                // the number of the current step
 }
 
-// likeness is a server that the user's baseline names.
+// likeness is the recording of another server whose answers the user's baseline accepts.
 type likeness struct {
 	*panel.Recording
 	// followed is set if the target gave this server's answer in the latest step in which this server and Redis differ.
@@ -51,8 +51,8 @@ func (j *Judge) AllowLike(like []*panel.Recording) {
 	}
 }
 
-// overridden reports whether an override takes the answers to a step out of the comparison. No override covers a failure, such as a crash, or a
-// missing reply.
+// overridden reports whether an override, which is a line in a set of recorded answers that people have written, takes the answers to a step out
+// of the comparison. No override covers a failure, such as a crash, or a missing reply.
 func (j *Judge) overridden(number int, step *verdict.Step) bool {
 	if step.Faulty() || step.Target == nil || j.c.Header.TargetOnly || noReply(step.Target.Lines) && !noReply(step.Want) {
 		return false
@@ -96,7 +96,8 @@ func (rs *recordings) stop(number int) string {
 	return ""
 }
 
-// consultRecordings sets the answer that a step wants. It returns why no recording can judge the target's answer, or "".
+// consultRecordings sets the expected answer of a step (step.Want) from the recordings of other servers. It returns why no recording can judge
+// the target's answer, or "".
 func (j *Judge) consultRecordings(number int, op *verb.Reading, step *verdict.Step) (skip string) {
 	j.recordings.step = number
 	t := step.Target

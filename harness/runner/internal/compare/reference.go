@@ -15,8 +15,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// StableAnswers returns the words after "needs" in the reason for skipping a case in which an earlier recording found the reference's answers to
-// vary.
+// StableAnswers returns the reason for skipping a case whose answers varied when they were recorded from the server id. The text is meant to follow
+// the word "needs".
 func StableAnswers(id oracle.Identity) string {
 	return "the same answers in every run, which " + id.Short() + " does not give: " + panel.Inconsistent
 }
@@ -41,7 +41,8 @@ func (j *Judge) unrecorded(number int) string {
 	return ""
 }
 
-// SetWant sets the answer that a step wants, once both sides have answered, and notes what a foreign reference lacks for it.
+// SetWant sets the expected answer of a step (step.Want), once both sides have answered. If the case was recorded from another server than the
+// reference, it also notes what the reference lacks for the step.
 func (j *Judge) SetWant(op *verb.Reading, step *verdict.Step) {
 	st := op.Step
 	if j.cfg.Substitute {
@@ -60,7 +61,7 @@ func (j *Judge) SetWant(op *verb.Reading, step *verdict.Step) {
 	j.setWantOfRow(op, step)
 }
 
-// departure says how the oracle departs from the recorded answer to a step, or returns "".
+// departure says how the reference departs from the recorded answer to a step, or returns "".
 func departure(op *verb.Reading, step *verdict.Step) string {
 	switch o := step.Oracle; {
 	case op.Step.Expect == nil || op.Step.Added || verb.Has[*verb.FullSnapshot](op):
@@ -72,8 +73,8 @@ func departure(op *verb.Reading, step *verdict.Step) string {
 	return ""
 }
 
-// voidedBySubstitute ends the case if the sides differ in a step in which the substitute reference departs from the recording, and reports whether it
-// did. A crash, a hang or a broken invariant of the target counts all the same.
+// voidedBySubstitute ends the case if the sides differ in a step in which the reference, which only stands in for the recorded release, departs from
+// the recording, and reports whether it did. A crash, a hang or a broken invariant of the target counts all the same.
 func (j *Judge) voidedBySubstitute(step *verdict.Step) bool {
 	o, t := step.Oracle, step.Target
 	if j.departure == "" || j.res.Verdict == verdict.Fail || t.Fault != nil && t.Fault.Kind != verdict.FaultHarness ||
@@ -155,8 +156,8 @@ func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (unknow
 // It is 0 until then. From there on the script's lines may be wrong for the reference, which then closes the connection.
 type outOfStep int
 
-// note tracks whether the script is out of step, and from then on ends the case at a write that finds the connection closed on either side. A write
-// races with the close, so its answer varies.
+// note tracks whether the reference has sent a scripted peer another command than the recorded one, and from then on ends the case at a write that
+// finds the connection closed on either side. A write races with the close, so its answer varies.
 func (o *outOfStep) note(op *verb.Reading, step *verdict.Step, id oracle.Identity) {
 	differs := func(a *verdict.Answer) bool {
 		return a != nil && a.Fault == nil && !slices.Equal(a.Lines, op.Step.Expect)

@@ -13,8 +13,8 @@ import (
 // The rows of a sheet do not depend on each other. So each is judged by itself, and neither a difference nor a command that the reference
 // lacks ends the case.
 
-// setWantOfRow is [Judge.SetWant] for the cells that have no recording: a live server has added them, or they were held back for a bug
-// that this reference does not have.
+// setWantOfRow is [Judge.SetWant] for the cells (single calls) of a sheet that have no recorded answer: a live server has added them, or they were
+// held back for a bug that this reference does not have.
 func (j *Judge) setWantOfRow(op *verb.Reading, step *verdict.Step) {
 	switch row, isRow := op.Op.(*verb.Row); {
 	case !isRow || j.cfg.Reference == refkind.OtherBuild || step.Oracle == nil || step.Oracle.Fault != nil:
@@ -36,7 +36,7 @@ func (j *Judge) setWantOfRow(op *verb.Reading, step *verdict.Step) {
 	}
 }
 
-// judgeRow is [Judge.Step] for a row.
+// judgeRow is [Judge.Step] for a row of a sheet: it judges the answers to the row's calls.
 func (j *Judge) judgeRow(row *verb.Row, step *verdict.Step) {
 	if step.Target != nil && !step.Faulty() && matrix.Missing(step.Want) && (j.cfg.Reference != refkind.OtherBuild || slices.Equal(step.Want, step.Target.Lines)) {
 		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks

@@ -13,8 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// judgeSurvival judges a step of a target-only case. Any answer passes, and so does a step that the server made impossible, for
-// example by closing a link. Only a server that does not start, a command without a reply, or a fault ends the case.
+// judgeSurvival judges a step of a target-only case. Any answer passes, and so does a step that the server made impossible, for example by closing a
+// link. Only a server that does not start, a command without a reply, or a failure such as a crash ends the case.
 func (j *Judge) judgeSurvival(op *verb.Reading, step *verdict.Step, seen Observed) {
 	a := cmp.Or(step.Target, step.Oracle)
 	if _, isReply := op.Op.(*verb.Reply); isReply && j.unsent == 0 && verb.Is(a.Lines, verb.Nothing) {

@@ -11,7 +11,7 @@ import (
 // An invariant stays broken, so only the first step that shows it reports it. In later steps that failure is set aside, so that the remaining checks
 // can go on.
 
-// Breach is a failed check that was set aside, because its invariant was already known to be broken.
+// Breach is a failed check of an invariant that was noted without failing the step, because its invariant was already known to be broken.
 type Breach struct {
 	Side      verdict.Source
 	Line      int // of the step after which the check was made; zero after the last
@@ -19,7 +19,8 @@ type Breach struct {
 	Fault     verdict.Fault
 }
 
-// Breaches returns the breaches of all sides. Those of one side are in the order in which they occurred.
+// Breaches returns the failed checks that were set aside on all sides, because their invariants were known to be broken. Those of one side are in
+// the order in which they occurred.
 func (l *Lockstep) Breaches() (all []Breach) {
 	for _, s := range l.sides {
 		all = append(all, s.breaches...)
@@ -36,10 +37,11 @@ func (l *Lockstep) NoteReported(step *verdict.Step) {
 	}
 }
 
-// staysBroken reports whether a fault is a broken invariant that a busy machine cannot have caused.
+// staysBroken reports whether a failure is a broken invariant that a busy machine cannot have caused.
 func staysBroken(f *verdict.Fault) bool { return f.Kind == verdict.FaultInvariant && !f.Timing }
 
-// unlessSetAside returns nil for an invariant that is known to be broken, and otherwise err.
+// unlessSetAside returns err, unless that is the failed check of an invariant that is already known to be broken. It then notes a [Breach], and
+// returns nil.
 func (s *side) unlessSetAside(err error) error {
 	f, isFault := errors.AsType[*faultError](err)
 	if !isFault || !staysBroken(&f.Fault) {

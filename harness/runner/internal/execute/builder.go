@@ -13,7 +13,7 @@ import (
 type Builder interface {
 	// Run performs a step, or what takes its place.
 	Run(ctx context.Context, on Stage, st *verb.Reading) (Output, error)
-	// Directives returns the directives that every node gets before the node's own.
+	// Directives returns the redis.conf directives that every node gets before the node's own.
 	Directives() [][2]string
 	// Pending reports whether the nodes wait for their topology. They may answer nothing sensible until then, and are not checked.
 	Pending() bool
@@ -31,9 +31,9 @@ type Stage interface {
 	Names() *names.Table
 	// Conn returns the harness's own connection to a started node.
 	Conn(ctx context.Context, node string) (*client.Conn, error)
-	// Ping returns a fault if a started node has exited or hangs.
+	// Ping returns a failure if a started node has exited or hangs.
 	Ping(ctx context.Context, node string) error
-	// Uncharged stops charging time to the case, until resume is called.
+	// Uncharged stops the timer of the case's time limit, until resume is called.
 	Uncharged() (resume func())
 	// Note adds a remark to the transcript.
 	Note(text string)

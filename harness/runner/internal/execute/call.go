@@ -19,7 +19,7 @@ type call struct {
 	puppet *actor
 }
 
-// run looks up the actors of the step, which fails if one has not been started, and runs its op.
+// run looks up the actors of the step, which fails if one has not been started, and performs the step.
 func (c *call) run(ctx context.Context) (_ Output, err error) {
 	names := verb.NodesOf(c.Op)
 	switch c.Verb.Where {
@@ -45,7 +45,8 @@ func (c *call) run(ctx context.Context) (_ Output, err error) {
 // mustAnswer reports whether nothing in the case keeps the node from answering a new client.
 func (c *call) mustAnswer() bool { return !c.node.down && !c.node.frozen && !c.side.traits.Stalls() }
 
-// mayHang reports whether a missing reply is reason to ping a node that is otherwise checked only when the case ends.
+// mayHang reports whether a missing reply in this step may mean that the node hangs, so that it should be pinged now. That applies only to a
+// node whose checks are otherwise deferred to the end of the case.
 func (c *call) mayHang() bool {
 	if c.node == nil || !c.node.checksDeferred {
 		return false
@@ -60,7 +61,7 @@ func (c *call) awaitsReply() bool {
 	return !expectsSilence && (c.side.underTest() || verb.Has[*verb.Command](c.Reading))
 }
 
-// dispatch runs the op of the step. Each verb has a file in this package, and a file of the same name in package verb.
+// dispatch performs the step according to its verb. Each verb has a file in this package, and a file of the same name in package verb.
 func (c *call) dispatch(ctx context.Context) (Output, error) {
 	switch op := c.Op.(type) {
 	case *verb.StartNode:
@@ -145,7 +146,7 @@ func (c *call) dispatch(ctx context.Context) (Output, error) {
 	panic(fmt.Sprintf("execute: no code runs the op %T", c.Op))
 }
 
-// expand replaces the references of one word.
+// expand replaces the references in one word, such as $p.id, by their values.
 func (c *call) expand(w scenario.Word) (string, error) { return w.Expand(c.side.names.Lookup) }
 
 func (c *call) expandAll(words []scenario.Word) ([]string, error) {

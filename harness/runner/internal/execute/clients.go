@@ -35,7 +35,7 @@ func (a *actor) accept(ctx context.Context, d time.Duration) (net.Conn, error) {
 	return a.Accept(ctx)
 }
 
-// client returns the accepted connection that the step uses.
+// client returns the connection that the step uses, which a puppet has accepted on its client port.
 func (c *call) client() (*client.Conn, error) {
 	if cn := c.puppet.conns[c.Conn]; cn != nil {
 		return cn, nil
@@ -106,7 +106,7 @@ func (c *call) clientAnswer(op *verb.ClientAnswer) (Output, error) {
 	return c.writeToNode([]byte(text + "\n"))
 }
 
-// writeToNode writes b to the accepted connection that the step uses.
+// writeToNode writes b to the step's connection, which a puppet has accepted from a node.
 func (c *call) writeToNode(b []byte) (Output, error) {
 	cn, err := c.client()
 	if err != nil {

@@ -132,7 +132,7 @@ func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string
 	return out, nil
 }
 
-// noReply returns the answer for a missing reply: what happened to the connection, or the fault if the node has crashed or hangs.
+// noReply returns the answer for a missing reply: what happened to the connection, or the failure if the node has crashed or hangs.
 func (n *node) noReply(ctx context.Context, out Output, err error) (Output, error) {
 	var malformed *resp.FormatError
 	var long *client.LongReply
@@ -167,7 +167,8 @@ func (n *node) noReply(ctx context.Context, out Output, err error) (Output, erro
 // errNoFields becomes a line of the target's answer. Baselines hold fingerprints of such lines, so its words are fixed.
 var errNoFields = errors.New("a pipe takes the fields of a text or of a list of maps")
 
-// keyPlaces turns the reply to COMMAND, whose order is each server's own, into field:value lines with what clients route by.
+// keyPlaces turns the reply to COMMAND, whose order is each server's own, into field:value lines with what clients need to route a command: its
+// arity and the positions of its keys.
 func keyPlaces(table resp.Value) resp.Value {
 	if table.IsError() {
 		return table

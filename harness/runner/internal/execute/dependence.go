@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// refusals tracks the commands that the last side has refused although they should have changed something. A later step that waits for the effect of
-// such a command then waits only briefly. The zero value has no refusals.
+// refusals tracks the commands that the last side (the target, if there is one) has refused although they should have changed something. A later
+// step that waits for the effect of such a command then waits only briefly. The zero value has no refusals.
 type refusals struct {
 	// byActor has the line of the last refused command on each connection.
 	byActor map[string]int
@@ -19,7 +19,8 @@ type refusals struct {
 	latest int
 }
 
-// note updates the refusals after a step. want is the answer of a server that executes the step, and got is the last side's answer.
+// note updates the refusals after a step. want is the answer of a server that executes the step, and got is the answer of the last side (the target,
+// if there is one).
 func (r *refusals) note(st *verb.Reading, want, got []string) {
 	switch {
 	case isRefused(st, want, got):

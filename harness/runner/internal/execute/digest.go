@@ -43,7 +43,7 @@ func (l *Lockstep) CompareData(ctx context.Context, st *verb.Reading) (_ dataset
 		digests[i] = n.digestsOf(ctx, slices.Sorted(maps.Keys(data[i])))
 	}
 	for key, digest := range digests[0] {
-		if digest == digests[1][key] { // what else differs in this key is not the cause
+		if digest == digests[1][key] { // equal digests: nothing in this key can be the cause
 			delete(data[0], key)
 			delete(data[1], key)
 		}

@@ -37,7 +37,7 @@ func (c *call) exits(ctx context.Context, op *verb.Exits) (Output, error) {
 	if exit, is := errors.AsType[*oracle.ExitError](n.live.Err()); is && exit.Crashed {
 		return Output{}, n.crash()
 	}
-	// Two sanitizer builds compare all their leaks at the end of the case.
+	// Two sanitizer builds compare all their leaks at the end of the case, so a leak does not count as a crash here.
 	comparesLeaks := c.side.referenceKind == refkind.OtherBuild && n.driver.Identity().FindsLeaks
 	if report := crash.Final(n.live.Log()); report != nil && report.Class == crash.Leak && !comparesLeaks {
 		return Output{}, n.crash()

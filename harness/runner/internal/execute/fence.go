@@ -14,8 +14,9 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// A fence is a packet with an invalid version. A node counts every packet by type before it checks the version, and then drops it without
-// looking up the sender (cluster_legacy.c:clusterProcessPacket), so only the counter changes.
+// A fence is a packet that shows when a node has processed all earlier packets on a link. It has an invalid version. A node counts every packet
+// by type before it checks the version, and then drops it without looking up the sender (cluster_legacy.c:clusterProcessPacket), so only the
+// counter changes.
 const (
 	fenceType    = bus.TypeMFStart
 	fenceVersion = "65535"
@@ -107,18 +108,20 @@ func (n *node) counted(ctx context.Context) (uint64, error) {
 	return count, nil
 }
 
-// linkKey returns the key for counting sent packets. The default link "" is usually puppet.Out; if not, a fence sends a spare packet.
+// linkKey returns the name under which the packets sent on a link are counted. The default link "" is taken to be puppet.Out. If it is another
+// link, a fence only sends a spare packet.
 func linkKey(link string) string { return cmp.Or(link, puppet.Out) }
 
-// sent records a packet that the node will count like a fence.
+// sent notes a sent packet if it has the same type as a fence. The node counts both alike, so the next fence must allow for it.
 func (a *actor) sent(link string, frame []byte, times int) {
 	if t, ok := bus.TypeOf(frame); ok && t == fenceType {
 		a.uncounted[linkKey(link)] += times
 	}
 }
 
-// fenceOrPing is the fence of a target-only case. For a server that does not count packets, it makes two round trips on a client connection
-// instead: by then an event loop has polled the link since the last write.
+// fenceOrPing waits, in a target-only case, until the node has processed the packets sent so far. It normally sends a fence. For a server that
+// does not count packets, it makes two round trips on a client connection instead: by then an event loop has polled the link since the last
+// write.
 func (c *call) fenceOrPing(ctx context.Context, link string, within time.Duration) (Output, error) {
 	n := c.node
 	conn, err := n.checkConn(ctx)

@@ -46,7 +46,7 @@ func (c *call) fullSnapshot(ctx context.Context) (Output, error) {
 }
 
 // mayHaveShardsBug reports whether a server is not known to be free of the bug [bugs.ShardsWithoutShardIDs]. A fork of Redis may have that bug
-// without being in the table of bugs.
+// without being in the table of known bugs.
 func mayHaveShardsBug(id oracle.Identity) bool {
 	return !feature.IsBundled(id) && !bugs.Named(bugs.ShardsWithoutShardIDs).FixedIn(id)
 }
@@ -66,7 +66,7 @@ func (s *side) isReal(id string) bool {
 	return s.nodes[name] != nil
 }
 
-// pongs reports whether an id belongs to a puppet with auto=pong.
+// pongs reports whether an id belongs to a puppet that answers PINGs by itself (auto=pong).
 func (s *side) pongs(id string) bool {
 	for _, p := range s.puppets {
 		if p.ID().String() == id && p.Template().AutoPong {

@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// inMode returns a node's directives for the driver that starts it. A run or a step may ask for hardened mode. Redis rejects the directive for that
-// mode, so a reference gets the directive only if the reference is another build of the bundled node.
+// inMode returns a node's redis.conf directives for the driver that starts it. A run or a step may ask for hardened mode. Redis rejects the
+// directive for that mode, so a reference gets the directive only if the reference is another build of the bundled node.
 func (s *side) inMode(directives [][2]string, d oracle.Driver) [][2]string {
 	rejectsMode := s.role == verdict.Oracle && !feature.IsBundled(d.Identity())
 	if !s.hardened && !rejectsMode {
@@ -26,7 +26,7 @@ func (s *side) inMode(directives [][2]string, d oracle.Driver) [][2]string {
 	return directives
 }
 
-// Defense describes the last defense that a target node has recorded, or returns "" if there is none.
+// Defense describes the last defense against a bad packet that a target node has recorded, or returns "" if there is none.
 func (l *Lockstep) Defense() (why string) {
 	s := l.last()
 	for _, name := range s.order {
@@ -45,7 +45,8 @@ func (l *Lockstep) Defense() (why string) {
 	return why
 }
 
-// ledgerOf returns the ledger of a node in hardened mode, or nil if the node has made no decision.
+// ledgerOf returns the ledger of a node in hardened mode (the file in which it records each decision about a bad input), or nil if the node has
+// made no decision.
 func (s *side) ledgerOf(n *node) []byte {
 	if !s.hardened || n.driver != s.driver {
 		return nil
@@ -57,7 +58,8 @@ func (s *side) ledgerOf(n *node) []byte {
 	return text
 }
 
-// checkLedgers returns a fault if a node's log shows a decision that is missing from its ledger.
+// checkLedgers returns a failure if a hardened node's log shows a decision that is missing from its ledger, the file in which it must record them
+// all.
 func checkLedgers(side *verdict.Side) *verdict.Fault {
 	for _, name := range slices.Sorted(maps.Keys(side.NodeLogs)) {
 		records, err := ledger.Parse(side.Ledgers[name])

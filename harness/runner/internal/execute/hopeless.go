@@ -21,7 +21,8 @@ type WaitRecord struct {
 	// met holds the conditions that the target has ever reached. timeouts counts the waits that ran out, by condition and last answer.
 	met      map[string]bool
 	timeouts map[[2]string]int
-	// gaps counts the waits of two builds that have ended with a gap; see [call.noteGap].
+	// gaps counts the waits in which two builds have agreed, but never reached the expected block. Its key is the gap: the words in which the answer
+	// and the block differ. See [call.noteGap].
 	gaps map[string]int
 	// misses counts, for each step, how often a build has waited in vain for the step's whole limit. A count is negative once the build has got what
 	// the step waits for.
@@ -66,7 +67,7 @@ func (w *WaitRecord) hopeless(st *scenario.Step, seen []string, settled bool) bo
 	return settled && !w.met[condition(st)] && w.timeouts[[2]string{condition(st), strings.Join(seen, "\n")}] >= enoughTimeouts
 }
 
-// noteArrival records whether a build has got what the step at a place waits for.
+// noteArrival records whether a build has got what a step waits for. place identifies the step; see [Lockstep.placeOf].
 func (w *WaitRecord) noteArrival(place string, arrived bool) {
 	if w == nil {
 		return
@@ -83,8 +84,8 @@ func (w *WaitRecord) noteArrival(place string, arrived bool) {
 	}
 }
 
-// alwaysMisses reports whether a build has repeatedly failed to get what the step at a place waits for. The reruns of the case then need not wait as
-// long.
+// alwaysMisses reports whether a build has repeatedly failed to get what a step, which place identifies, waits for. The reruns of the case then need
+// not wait as long.
 func (w *WaitRecord) alwaysMisses(place string) bool {
 	if w == nil {
 		return false

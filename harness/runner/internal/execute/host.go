@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// osField captures the machine in INFO's "os:Linux 6.1.0 x86_64".
+// osField captures the processor architecture in INFO's "os:Linux 6.1.0 x86_64".
 var osField = lazyre.New(`(?m)^os:\S+ \S+ (\S+)\r?$`)
 
 var x86Machine = lazyre.New(`^(x86_64|amd64|i?[3-6]86)$`)

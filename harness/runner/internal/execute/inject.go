@@ -175,7 +175,7 @@ func (in injection) query(ctx context.Context, commands ...[]string) ([]resp.Val
 	return in.node.checker.Pipeline(commands...)
 }
 
-// look reads the views that a step compares before and after its packet.
+// look reads the node's state, such as CLUSTER INFO and CLUSTER NODES, which an "inject" step compares before and after its packet.
 func (in injection) look(ctx context.Context) (*packetmatrix.State, error) {
 	queries := [][]string{{"CLUSTER", "INFO"}, {"CLUSTER", "NODES"}}
 	switch in.Show {

@@ -95,8 +95,8 @@ func (n *node) checkConn(ctx context.Context) (*client.Conn, error) {
 	return c, nil
 }
 
-// checkNode checks a node's invariants and returns its id, or "" if the node refuses PING or lacks CLUSTER NODES. A trusted node is only asked for
-// its id, so that both sides make one round trip between steps.
+// checkNode checks a node's invariants and returns its id, or "" if the node refuses PING or lacks CLUSTER NODES. A node of a trusted side, whose
+// invariants the recording has proven, is only asked for its id, so that both sides make one round trip between steps.
 func (s *side) checkNode(ctx context.Context, n *node) (id string, err error) {
 	c, err := n.checkConn(ctx)
 	if err != nil {
@@ -110,7 +110,7 @@ func (s *side) checkNode(ctx context.Context, n *node) (id string, err error) {
 		c.Strict, c.Restricted = s.strict, s.traits.RestrictsUser
 		id, locked, err = c.Check(n.missing)
 		c.Strict, n.denied = false, n.denied || c.Denied
-		if locked && s.strict && !s.traits.ExplainsRefusal(c.Refusal) { // or else a server could escape every check
+		if locked && s.strict && !s.traits.ExplainsRefusal(c.Refusal) { // otherwise a server could escape every check
 			return "", s.unlessSetAside(n.broken("PING is refused: -%s", c.Refusal))
 		}
 	}

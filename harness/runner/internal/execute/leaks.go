@@ -34,7 +34,8 @@ func (s *side) stop(n *node) (farewell string, err error) {
 	return farewell, err
 }
 
-// Unchecked returns how many servers of a sanitizer build on the last side were killed, so that nobody looked for their leaks.
+// Unchecked returns how many servers of a sanitizer build on the last side (the target, if there is one) were killed, so that nobody looked for their
+// leaks.
 func (l *Lockstep) Unchecked() int { return l.last().unchecked }
 
 // leakFaults returns the failure that the leaks of each side make, or nil for a side without one. A leak that both sides have counts only if neither

@@ -75,7 +75,8 @@ func (l *Lockstep) ration(st *verb.Reading, refused bool) (shortened bool) {
 	return known || refused
 }
 
-// leader returns the side that gets a step's whole limit, or nil. The leader is the live reference, or one of two builds when that build runs alone.
+// leader returns the side that may wait for as long as a step says, while the other side's wait may be shortened, or nil. The leader is the live
+// reference, or one of two builds when that build runs alone.
 func (l *Lockstep) leader() *side {
 	if first := l.sides[0]; first.role == verdict.Oracle || first.referenceKind == refkind.OtherBuild {
 		return first
@@ -89,7 +90,7 @@ func (l *Lockstep) placeOf(st *verb.Reading) string {
 	return fmt.Sprint(l.name, ":", st.Step.Line, l.cfg.LeftOut)
 }
 
-// noteArrival records whether the leader has got what a step waits for.
+// noteArrival records whether the side that waits for a step's whole limit (see [Lockstep.leader]) has got what the step waits for.
 func (l *Lockstep) noteArrival(st *verb.Reading, step *verdict.Step) {
 	_, known := l.redisTimes[st.Step.Line]
 	if leader, a := l.leader(), cmp.Or(step.Oracle, step.Target); known && leader != nil && a.Fault == nil {
@@ -137,7 +138,7 @@ func (c *call) allow(ctx context.Context, d time.Duration) (end slowdown.Deadlin
 		}
 		return s.limit.begin(d, onNodesClock), restore
 	}
-	if s.adrift { // the rendezvous adds time if the other side succeeds
+	if s.adrift { // if the other side succeeds, this side gets more time anyway
 		d = min(d, minWait)
 	}
 	return s.await(ctx, d), s.clock.accelerate(waitThreshold)

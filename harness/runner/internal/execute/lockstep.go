@@ -31,7 +31,7 @@ import (
 
 // Config says how a case is executed.
 type Config struct {
-	// Sides are the oracle, the target, or both in that order.
+	// Sides are the reference, the target, or both in that order.
 	Sides []SideConfig
 	// Seed determines the ids of puppets.
 	Seed uint64
@@ -43,11 +43,11 @@ type Config struct {
 	Patience time.Duration
 	// WholeWaits gives the target a step's whole limit too, however little time Redis needs.
 	WholeWaits bool
-	// Foreign is set if the case was not recorded from the oracle. The target then waits for the oracle's answers.
+	// Foreign is set if the case was not recorded from the reference. The target then waits for the reference's answers.
 	Foreign bool
-	// Reference is the kind of the reference. Neither of two builds leads, and either may run alone.
+	// Reference is the kind of the reference. Two builds are treated alike, so neither leads the other, and either may run alone.
 	Reference refkind.Kind
-	// TargetFirst lets the target begin each step, and start its servers, before the oracle.
+	// TargetFirst lets the target begin each step, and start its servers, before the reference.
 	TargetFirst bool
 	// LeftOut are the lines of the steps that the case runs without.
 	LeftOut []int
@@ -55,17 +55,18 @@ type Config struct {
 	RetryPing bool
 	// FinalSnapshot is set if a full snapshot may follow the last step.
 	FinalSnapshot bool
-	// Strict is [client.Conn].Strict for the invariants. It is for servers whose missing commands are known.
+	// Strict makes it a broken invariant that a server refuses the query of a check without a reason; see [client.Conn].Strict. It is for servers
+	// whose missing commands are known.
 	Strict bool
-	// AlwaysBroken are the invariants that are set aside from the first step on; see [Breach].
+	// AlwaysBroken are the invariants that even a new node breaks. Their failed checks are only noted, from the first step on; see [Breach].
 	AlwaysBroken []failure.Signature
-	// FirstInvariantOnly ends the checks of a node at the first check that fails, even if that failure is set aside.
+	// FirstInvariantOnly ends the checks of a node at the first check that fails, even if that failure is only noted as a [Breach].
 	FirstInvariantOnly bool
-	// ReferenceBugs detects the cells of a row that trigger a known bug of the reference. Those cells are sent to neither side.
+	// ReferenceBugs detects the calls in a sheet that trigger a known bug of the reference. Those calls are sent to neither side.
 	ReferenceBugs bugs.Detectors
 	// TLS is the transport of the case. It is nil for plain TCP.
 	TLS *transport.TLS
-	// Starts admits the starts of servers. It is shared with other cases, and may be nil.
+	// Starts limits how many servers start at once. It is shared with other cases, and may be nil.
 	Starts suite.Gate
 	// Proofs caches passed checks, and is shared with other cases. If it is nil, this case makes every check itself.
 	Proofs *Proofs
@@ -77,8 +78,7 @@ type SideConfig struct {
 	// Driver starts the side's nodes, which speak Dialect.
 	Driver  oracle.Driver
 	Dialect bus.Dialect
-	// Trusted skips what recording has proven about the server: its invariants, the restart from its last nodes.conf and most polls of
-	// a hold.
+	// Trusted skips what recording has proven about the server: its invariants, the restart from its last nodes.conf and most polls of a hold step.
 	Trusted bool
 	// Hardened starts the driver's nodes in hardened mode.
 	Hardened bool
@@ -92,7 +92,7 @@ type SideConfig struct {
 	Waits *WaitRecord
 }
 
-// Remarks are what the answer of the last side to a step does not show. The last side is the target, or the oracle while recording.
+// Remarks are what the answer of the last side to a step does not show. The last side is the target, or the reference while recording.
 type Remarks struct {
 	// Unreadable is set if the reply was malformed or too large.
 	Unreadable bool
@@ -144,7 +144,7 @@ func (l *Lockstep) Within(ctx context.Context, d time.Duration) (context.Context
 	return ctx, cancel
 }
 
-// Denied returns how many nodes of the last side have refused the query of an invariant.
+// Denied returns how many nodes of the last side (the target, if there is one) have refused the query of an invariant.
 func (l *Lockstep) Denied() (nodes int) {
 	for _, n := range l.last().nodes {
 		if n.denied {
@@ -161,7 +161,7 @@ func (l *Lockstep) Omit() {
 	}
 }
 
-// Allow sets the answers of other servers that the last side may give in a hold, from the next step on.
+// Allow sets the answers of other servers that the last side (the target, if there is one) may also give in a hold step, from the next step on.
 func (l *Lockstep) Allow(alternatives [][]string) { l.last().alternatives = alternatives }
 
 // Step runs one step on all sides concurrently and returns their answers. Only server starts are sequential; see turn.
@@ -233,11 +233,11 @@ type Ending struct {
 	Check bool
 	// Count reads the counters of the nodes.
 	Count bool
-	// KillOracle keeps the oracle's servers from being used again.
+	// KillOracle keeps the reference's servers from being used again.
 	KillOracle bool
 }
 
-// Close stops the sides. It returns the end-of-case invariants as a step, whose answers have only faults, and each side's evidence.
+// Close stops the sides. It returns the end-of-case invariants as a step, whose answers have only failures, and each side's evidence.
 func (l *Lockstep) Close(ctx context.Context, how Ending) (*verdict.Step, map[verdict.Source]*verdict.Side) {
 	defer oracle.KeepPorts()() // servers started by startSaved dial the ports of their dead peers
 	var wg sync.WaitGroup

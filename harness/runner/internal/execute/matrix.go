@@ -16,13 +16,14 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// rowKind is the kind of a row's answer, whose cells are folded and masked already.
+// rowKind is the kind of the answer to a row of a sheet. Such an answer already has its ids and ports replaced by names, and its masks applied.
 const rowKind = "row"
 
-// fillBatch is how many commands of a fill are sent at once. Their replies fit into any socket buffer.
+// fillBatch is how many of the commands that fill a node with keys are sent at once. Their replies fit into any socket buffer.
 const fillBatch = 256
 
-// columns creates the keys that the following rows need. If a server refuses a command here, that shows in the answers of those rows.
+// columns performs the step "columns" of a sheet: it creates the keys that the following rows need. If a server refuses a command here, that shows
+// in the answers of those rows.
 func (c *call) columns(ctx context.Context) (Output, error) {
 	c.node.closeColumns()
 	return c.fill(ctx, c.side.sheet.Fill(c.Step.Line))
@@ -67,7 +68,7 @@ func (c *call) row(ctx context.Context) (Output, error) {
 	return Output{Kind: rowKind, Lines: matrix.Encode(cells, answers)}, err
 }
 
-// columnConn begins the names of the connections that the cells of a column share. No case can use such a name.
+// columnConn begins the names of the connections that the calls in one column of a sheet share. No case can use such a name.
 const columnConn = "column "
 
 func (n *node) closeColumns() {
@@ -79,7 +80,8 @@ func (n *node) closeColumns() {
 	}
 }
 
-// rowServer adapts a node to [matrix.Server]. Its traffic is not traced. To get a trace of one cell, run the small case that is made for that cell.
+// rowServer adapts a node to [matrix.Server], which runs the cells (single calls) of a sheet. Its traffic is not traced. To get a trace of one cell,
+// run the small case that is made for that cell.
 type rowServer struct {
 	ctx  context.Context
 	side *side
@@ -88,7 +90,7 @@ type rowServer struct {
 	received [2]matrix.Received
 }
 
-// Dial implements [matrix.Server].
+// Dial implements [matrix.Server]. It returns a new connection to the named node, or to this one if the name is empty.
 func (r *rowServer) Dial(name string) (*client.Conn, error) {
 	n, err := r.side.node(cmp.Or(name, r.node.name))
 	if err != nil {
@@ -104,7 +106,7 @@ func (r *rowServer) Dial(name string) (*client.Conn, error) {
 	return conn, n.logIn(conn)
 }
 
-// Lookup implements [matrix.Server].
+// Lookup implements [matrix.Server]. It returns the value of a reference such as $p.id.
 func (r *rowServer) Lookup(ref scenario.Ref) (string, error) {
 	if _, started := r.side.names.Get(ref.Name); !started {
 		ref.Name = r.node.name
@@ -112,10 +114,10 @@ func (r *rowServer) Lookup(ref scenario.Ref) (string, error) {
 	return r.side.names.Lookup(ref)
 }
 
-// Kept implements [matrix.Server].
+// Kept implements [matrix.Server]. It returns the node's named connections, which are closed when the case ends.
 func (r *rowServer) Kept() map[string]*client.Conn { return r.node.conns }
 
-// open returns a connection that has sent the greeting of a cell.
+// open returns the connection for one call of a sheet. A new connection first sends what the call's column needs, such as HELLO 3.
 func (r *rowServer) open(cell *matrix.Cell) (*client.Conn, error) {
 	name := columnConn + string(cell.Column.Letter)
 	if cell.Alone() {
@@ -142,7 +144,7 @@ const (
 	maxLingering = 3
 )
 
-// Leave implements [matrix.Server].
+// Leave implements [matrix.Server]. It closes a connection, so that the next call does not meet its subscriptions or its blocked command.
 func (r *rowServer) Leave(conn *client.Conn) {
 	if r.node.lingering == maxLingering {
 		conn.Close()
@@ -158,7 +160,7 @@ func encode(commands [][]string) (b []byte) {
 	return b
 }
 
-// Send implements [matrix.Server].
+// Send implements [matrix.Server]. It sends the commands for one call of a sheet, and returns their replies.
 func (r *rowServer) Send(cell *matrix.Cell, commands [][]string, last int) ([]resp.Value, error) {
 	if err := r.ctx.Err(); err != nil {
 		return nil, err
@@ -194,8 +196,9 @@ func (r *rowServer) read(conn *client.Conn, d time.Duration) (resp.Value, error)
 	return slowdown.Await(r.ctx, slowdown.After(r.ctx, d), client.IsTimeout, conn.ReadContext)
 }
 
-// awaitReady reads the first reply of a bystander, which is the subscriber or the blocked client of a cell. Redis sends that reply at once, whatever
-// the cell is. So the wait shrinks quickly as long as the reply keeps failing to come, and is back to its full length once a reply has come.
+// awaitReady reads the first reply of a bystander, which is a subscriber or a blocked client that watches one call of a sheet. Redis sends that
+// reply at once, whatever the call is. So the wait shrinks quickly as long as the reply keeps failing to come, and is back to its full length once a
+// reply has come.
 func (r *rowServer) awaitReady(conn *client.Conn, bystander int) (resp.Value, error) {
 	const shrinks, shortest = 4, 5 * time.Millisecond
 	wait := cmp.Or(r.node.unready[bystander], minWait)
@@ -207,19 +210,22 @@ func (r *rowServer) awaitReady(conn *client.Conn, bystander int) (resp.Value, er
 	return reply, err
 }
 
-// Received implements [matrix.Server].
+// Received implements [matrix.Server]. It returns what the subscriber and the blocked client got after the last call.
 func (r *rowServer) Received() [2]matrix.Received { return r.received }
 
-// shortestWaitDivisor lets a sheet end in time on a server that serves no bystander in any of its thousand cells.
+// shortestWaitDivisor bounds how far the wait for a subscriber's or a blocked client's reply shrinks. The short wait lets a sheet end in time on a
+// server that serves those clients in none of its thousand calls.
 const shortestWaitDivisor = 100
 
-// bystanderWait returns how long a bystander waits for its reply, after unserved earlier bystanders have waited in vain. The wait shrinks only
-// gradually, because a server that fails a few bystanders must not seem to fail others on a busy machine.
+// bystanderWait returns how long a bystander (the subscriber or the blocked client beside a call of a sheet) waits for its reply. unserved is how
+// many earlier bystanders have waited in vain. The wait shrinks only gradually, because a server that fails a few bystanders must not seem to fail
+// others on a busy machine.
 func bystanderWait(timeout time.Duration, unserved int) time.Duration {
 	return timeout / time.Duration(min(1+unserved, shortestWaitDivisor))
 }
 
-// release sends commands that make the server reply to the subscriber and to the blocked client of a cell, and reads the next reply of each.
+// release sends commands that make the server reply to the subscriber and to the blocked client that watch one call of a sheet, and reads the next
+// reply of each.
 func (r *rowServer) release(cell *matrix.Cell, others [2]*client.Conn) error {
 	conn, err := r.Dial("")
 	if err != nil {
@@ -273,7 +279,7 @@ func (r *rowServer) Text(call []string, reply resp.Value) []string {
 	return lines
 }
 
-// Lacks implements [matrix.Server].
+// Lacks implements [matrix.Server]. It reports whether a reply is this server's way to refuse a command that it does not have.
 func (r *rowServer) Lacks(call, reply []string) bool {
 	return r.side.server.NoCommand(verb.CommandKind(call), reply)
 }

@@ -37,7 +37,7 @@ type node struct {
 	peer     bool         // it stands in for a puppet
 
 	lastSent map[string]string    // by connection, the name of the last command that the verb send has sent
-	unread   map[*client.Conn]int // how many replies to the last window are still to be read
+	unread   map[*client.Conn]int // how many replies to the last pipeline are still to be read
 
 	injections int // how many steps "inject" it has had
 
@@ -54,12 +54,12 @@ type node struct {
 	checksDeferred bool           // its invariants and its health are checked only at the end of the case
 	// denied is set once an invariant was left out, because the node refuses its query.
 	denied        bool
-	uncounted     bool // it did not count the packet of a fence
-	lingering     int  // how often it kept a connection open that a cell had left
-	unserved      int  // how often the subscriber or the blocked client of a cell got no reply
+	uncounted     bool // it did not count a fence packet in CLUSTER INFO
+	lingering     int  // how often it kept a connection open that a sheet's client had left
+	unserved      int  // how often a sheet's subscriber or blocked client got no reply
 	freshCheckDue bool // checkFresh has been deferred
-	// unready has the shortened waits for the first reply of a cell's subscriber and of its blocked client. Each is zero unless that reply failed to
-	// come the last time.
+	// unready has the shortened waits for the first reply of the subscriber and of the blocked client that watch a call of a sheet. Each is zero
+	// unless that reply failed to come the last time.
 	unready [2]time.Duration
 }
 
@@ -98,7 +98,7 @@ func (n *node) closeConns() {
 	n.checker = nil
 }
 
-// explain returns the node's fault if it has crashed or hangs, and otherwise err.
+// explain returns the node's failure if it has crashed or hangs, and otherwise err.
 func (n *node) explain(ctx context.Context, err error) error {
 	if n.down || n.frozen {
 		return err
@@ -135,7 +135,7 @@ func (n *node) crash() error {
 	return &faultError{verdict.Fault{Kind: verdict.FaultCrash, Node: n.name, Detail: n.describeExit()}}
 }
 
-// ping returns a fault if the node has exited or hangs.
+// ping returns a failure if the node has exited or hangs.
 func (n *node) ping(ctx context.Context) error {
 	err := client.Health(ctx, n.listening())
 	switch {

@@ -23,7 +23,8 @@ type sightings struct {
 	last map[*side][]string
 }
 
-// change notes that a side's answer in a wait has changed. The old answer's gap to the expected block is then known not to be permanent.
+// change notes that a side's answer in a wait has changed. The words in which the old answer differed from the expected block (its gap) are then
+// known not to be permanent.
 func (v *sightings) change(c *call, from, to []string) {
 	if v == nil {
 		return
@@ -35,8 +36,9 @@ func (v *sightings) change(c *call, from, to []string) {
 }
 
 // settled reports whether a wait of two builds ends without reaching the expected block. Both sides must show the same answer, and that answer must
-// have been steady for minWait (isSteady). Usually the wait's time must also be over. The wait ends earlier if the same gap has ended several waits
-// and has never closed, or if the case is already adrift, so that its later waits are about a state that it is not in.
+// have been steady for minWait (isSteady). Usually the wait's time must also be over. The wait ends earlier if the same gap (the words in which the
+// answer differs from the block) has ended several waits and has never closed. It also does if the builds have already missed something that the case
+// relies on, so that its later waits are about a state that they are not in.
 func (v *sightings) settled(c *call, seen []string, isSteady, over bool) bool {
 	if v == nil {
 		return false
@@ -60,7 +62,8 @@ func (v *sightings) settled(c *call, seen []string, isSteady, over bool) bool {
 	return true
 }
 
-// gapCloses is added to the count of a gap that has closed once. It outweighs any number of waits that have ended with that gap.
+// gapCloses is added to the count of a gap (see [call.noteGap]) once an answer with that gap has changed, which shows that waiting can help. It
+// outweighs any number of waits that have ended with that gap.
 const gapCloses = -1 << 20
 
 // noteGap adds n to the count of the gap between an answer and the expected block, and returns the new count. A gap is the words that only one of the
@@ -89,7 +92,8 @@ func (l *Lockstep) allHaveSurplus(st *verb.Reading) bool {
 	})
 }
 
-// filtered returns the fields of a reply that a step has not asked for.
+// filtered returns the fields of a reply that the step's filter leaves out, so that two builds can be compared in those too. It returns nil in other
+// runs.
 func (s *side) filtered(st *verb.Reading, out Output) *verdict.Filtered {
 	q := verb.QuestionOf(st.Op)
 	if s.referenceKind != refkind.OtherBuild || out.whole == nil || q == nil {
@@ -123,7 +127,8 @@ func fieldNames(v resp.Value) (names []string) {
 	return slices.Compact(names)
 }
 
-// noteDeparture notes whether an answer shows that the side has left the script, and whether later steps may wait in vain.
+// noteDeparture notes whether an answer departs from what the case file expects, and whether the side has missed something, so that later steps may
+// wait in vain.
 func (s *side) noteDeparture(st *verb.Reading, a *verdict.Answer) {
 	written, silent := st.Step.Original(), slices.Contains(a.Lines, verb.Nothing)
 	s.departed = s.departed || silent || written != nil && !slices.Equal(a.Lines, written)
@@ -132,8 +137,8 @@ func (s *side) noteDeparture(st *verb.Reading, a *verdict.Answer) {
 }
 
 // answersWith reports whether a step's error counts as the side's answer, instead of as an error of the harness. That happens only between two
-// builds. Once a side has left the script, a step may need something that is not there, such as a link. Starting a server needs nothing from earlier
-// steps.
+// builds. Once a side has departed from the case's expected answers, a step may need something that is not there, such as a link. Starting a server
+// needs nothing from earlier steps.
 func (s *side) answersWith(st *verb.Reading, err error) bool {
 	return s.referenceKind == refkind.OtherBuild && (causedByServer(err) || s.departed && st.Err == nil && !verb.Has[*verb.StartNode](st))
 }

@@ -50,7 +50,7 @@ func hasArrived(a *verdict.Answer, want []string) bool {
 	return a.Fault == nil && len(a.Lines) > 0 && a.Lines[len(a.Lines)-1] != verb.Nothing
 }
 
-// waiter is one side's handle on a rendezvous.
+// waiter is one side's handle on a [rendezvous], through which it learns whether another side has got what the step waits for.
 type waiter struct {
 	*rendezvous
 	late bool
