@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// keepAcceptedLoss turns a lost write from a broken invariant into an ordinary answer of the target, if a baseline lists it in that form. Earlier
-// releases wrote such entries, and they must keep matching.
+// keepAcceptedLoss handles a write that a "traffic" step has lost, which is normally a broken invariant. If a baseline lists the loss as a wrong
+// answer, it becomes the target's answer instead. Baselines from earlier releases list it in that form, and must keep matching.
 func (r *run) keepAcceptedLoss(st *Reading, step *verdict.Step) {
 	if r.cfg.Listed == nil || !verb.Has[*verb.Traffic](st) || step.Target == nil || step.Target.Fault == nil ||
 		!strings.HasSuffix(step.Target.Fault.Detail, execute.ErrLostWrite.Error()) {

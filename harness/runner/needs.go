@@ -16,8 +16,8 @@ import (
 // Needs returns the capabilities that a case requires of a driver: those in its header and those that its verbs imply.
 func Needs(c *scenario.Case) (oracle.Capabilities, error) { return plan.Capabilities(verb.Parse(c)) }
 
-// unmetNeed describes what the case needs and a side lacks, or returns "". Needs that a verb implies (kill needs a process that we own) do
-// not have to be in the header.
+// unmetNeed describes what the case needs and a side lacks, or returns "". Needs that a verb implies (a kill step needs a process that the
+// harness owns) do not have to be in the header.
 func (r *run) unmetNeed() (need string, reason outcome.Outcome) {
 	c := r.c
 	needs, err := plan.Capabilities(c)

@@ -19,8 +19,8 @@ func (r *run) maskBuilds(step *verdict.Step) {
 	}
 }
 
-// judgeFiltered compares the fields that the steps have filtered out of their replies, between two builds. It runs after the case has ended, so that a
-// new field cannot keep a wait from ending or a cluster from being set up.
+// judgeFiltered compares, between two builds, the fields of replies that the steps' filters ("| FIELD ...") have dropped. It runs after the case
+// has ended, so that a new field cannot keep a wait from ending or a cluster from being set up.
 func (r *run) judgeFiltered(ctx context.Context) {
 	if r.cfg.Probed == nil || r.cfg.Probed.Fields == nil || r.c.Header.TargetOnly {
 		return
@@ -35,7 +35,8 @@ func (r *run) judgeFiltered(ctx context.Context) {
 	}
 }
 
-// tryFields has the judge rule on the filtered fields that differ. The reruns stop after the last step in which such a field differs.
+// tryFields has the judge rerun the case, to decide whether the builds really differ in the fields that the steps' filters have dropped. The reruns
+// stop after the last step in which such a field differs.
 func (r *run) tryFields(ctx context.Context, fields *noise.Fields) {
 	var lines []int
 	for _, d := range fields.Differences(r.res) {
@@ -57,7 +58,7 @@ func (r *run) tryFields(ctx context.Context, fields *noise.Fields) {
 	}
 }
 
-// lateBy is how long a rerun pauses in all if it is to read its fields or counters late, so that a slower build can catch up.
+// lateBy is the total time that a rerun pauses before it reads fields or counters that have differed, so that a slower build can catch up.
 const lateBy = 2 * time.Second
 
 // pauseBefore returns a function for [Config].OnStep that pauses before each step on the given lines. first is an earlier run of the case, which shows

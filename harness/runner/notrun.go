@@ -45,7 +45,7 @@ type Probed struct {
 	failures topology.Failures
 }
 
-// common returns a server with the features that both sides have.
+// common returns a description of a server that has only the features which both sides have.
 func (p *Probed) common() feature.Server {
 	out := p.Server
 	if p.Reference != nil {
@@ -54,7 +54,7 @@ func (p *Probed) common() feature.Server {
 	return out
 }
 
-// spares reports whether a check is off because the baseline is older than that check. p may be nil.
+// spares reports whether a check is turned off because the baseline was written before that check existed. p may be nil.
 func (p *Probed) spares(check checks.Set) bool { return p != nil && p.Spared.Has(check) }
 
 // isPair reports whether the sides are two builds. They are always set up alike, though not always as Redis would be.

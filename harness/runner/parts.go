@@ -31,7 +31,7 @@ func (r *run) side(role verdict.Source, d oracle.Driver) execute.SideConfig {
 	}
 	r.res.Profile = r.plan.Profile()
 	method, hook := plan.AsWritten, r.cfg.Probed.Hook
-	if !r.c.Header.TargetOnly || !r.c.Loose { // a finding was made on this target, whatever it lacks
+	if !r.c.Header.TargetOnly || !r.c.Loose { // a finding's case runs as written: it was made on this target
 		method, r.missing = r.plan.Choose(r.cfg.Probed.common(), hook != "", canStartPeers(d))
 	}
 	waits, failures := &probed.waits, &probed.failures
@@ -82,7 +82,7 @@ func (r *run) comparison() compare.Config {
 		out.Plan, out.Accept = r.plan, cfg.Probed.accept
 	}
 	if cfg.Mode == Hardened {
-		out.Defense = func() string { return r.sides.Defense() } // the sides do not exist yet
+		out.Defense = func() string { return r.sides.Defense() } // a closure, because r.sides does not exist yet
 	}
 	return out
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Record runs the case in src on a real server alone, and returns src with every expected block replaced by its answer. The server must be
-// Redis 8.6, or the reference that the case's header names: nothing is ever recorded from the bundled node. A fault, an unreached step and
-// an unmet condition are errors.
+// Record runs the case in src on a real server alone, and returns src with every expected block replaced by its answer. The server must be Redis
+// 8.6, or the reference that the case's header names: nothing is ever recorded from the bundled node. A failure of the server, an unreached step
+// and a wait that never gets its expected answer are errors.
 func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, seed uint64) ([]byte, *verdict.Result, error) {
 	id := redis.Identity()
 	c, err := scenario.Parse(path, src)
@@ -49,7 +49,7 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 	for _, st := range verb.Parse(c).Steps {
 		switch answer, reached := answers[st.Step.Line]; {
 		case reached && slices.Equal(answer, st.Step.Expect):
-			delete(answers, st.Step.Line) // a new text with the same meaning would outdate the answer sets
+			delete(answers, st.Step.Line) // keep the block: rewriting it would outdate other servers' recorded answers
 		case reached && HasCondition(st.Step):
 			return nil, res, fmt.Errorf("%s:%d: %s does not meet the condition of this %s step, so nothing was recorded: its answer %s; "+
 				"correct the expected block, or delete it to record the answer",
@@ -78,7 +78,8 @@ func CheckRecordable(c *scenario.Case, id oracle.Identity) error {
 	return nil
 }
 
-// HasBehaviorOf reports whether a server is the reference that the header of a case names, if it names one.
+// HasBehaviorOf reports whether a server is the product that the case's header "reference" names, in that version or a later one. It is true for a
+// case without that header.
 func HasBehaviorOf(c *scenario.Case, id oracle.Identity) bool {
 	product, version, _ := strings.Cut(c.Header.Reference, "-")
 	return product == "" || product == id.Product && (version == "" || oracle.CompareVersions(id.Version, version) >= 0)
@@ -90,7 +91,8 @@ func HasCondition(s *scenario.Step) bool {
 	return (s.Conditional() || s.Actor == verb.AgreeName) && s.Expect != nil
 }
 
-// RecordAnswers is [RecordUpTo] for callers that want all answers of a case or none. If a case has none, done receives the reason as without.
+// RecordAnswers is [RecordUpTo] for callers that want all answers of a case or none. If a case has none, done receives the reason in its argument
+// without.
 func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Driver, seed uint64, parallel int,
 	done func(i int, answers map[int][]string, without string),
 ) error {
@@ -139,7 +141,8 @@ func Witness(ctx context.Context, cases []*scenario.Case, server oracle.Driver, 
 	return RecordAnswers(ctx, cases, server, seed, parallel, done)
 }
 
-// EndOf returns the first step for which a result has no answer that can be recorded, and why. It is zero if all answers can be.
+// EndOf returns where the recording of a case must end: the first step for which the result has no answer that can be recorded, and why. It is zero
+// if all answers can be recorded.
 func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 	steps := c.StepList()
 	last, number := new(verdict.Step), 0
@@ -148,7 +151,7 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 		number = 1 + slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Line == last.Line })
 	}
 	if len(r.Steps) > 0 && number == 0 {
-		number = len(steps) + 1 // the checks after the last step
+		number = len(steps) + 1 // the case ended in the checks after its last step
 	}
 	if r.Verdict == verdict.Pass {
 		return varyingRow(steps, r)
@@ -168,13 +171,13 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 	case last.Verdict == verdict.Skip && last.Oracle != nil && !slices.Equal(last.Oracle.Lines, last.Target.Lines):
 		return panel.End{Step: number, Kind: panel.Varies, Reason: "it " + r.Cause}
 	case number == len(steps) && last.Verdict == verdict.Pass:
-		return panel.End{} // it lacks a command, as its answers show
+		return panel.End{} // the server lacks a command, which its recorded answers show
 	}
 	return panel.End{Step: number + 1, Kind: panel.Lacks, Reason: strings.TrimPrefix(r.Cause, "needs ")}
 }
 
-// varyingRow returns an end at the first row that a live server has added to a sheet, and whose answer varies. It is zero if there is none. Such a
-// sheet passes, but that answer must not be recorded.
+// varyingRow returns where the recording of a sheet must end: at the first row whose answer varies, among the rows that were added for a live
+// server's own commands or directives. It is zero if there is none. Such a sheet passes, but that answer must not be recorded.
 func varyingRow(steps []*scenario.Step, r *verdict.Result) panel.End {
 	for n, st := range steps {
 		if st.Added && slices.ContainsFunc(r.Steps, func(s verdict.Step) bool { return s.Line == st.Line && s.Outcome == outcome.Varies }) {

@@ -12,8 +12,8 @@ import (
 )
 
 // RunForRecording is [RunAll] for results that go into a recording. If a case ends early in a way that a busy machine could cause, the judge must
-// confirm that end once all cases have ended. With a live oracle, a case that is marked as varying runs in full, and gets such a trial too. The
-// results are incomplete if ctx has ended.
+// confirm that end once all cases have ended. With a live oracle, a case whose answers an earlier recording has marked as varying runs in full,
+// and gets such a trial too. The results are incomplete if ctx has ended.
 func RunForRecording(ctx context.Context, cases []*scenario.Case, cfg Config, parallel int) []*verdict.Result {
 	cases, marked := slices.Clone(cases), make([]bool, len(cases))
 	for i, c := range cases {

@@ -19,12 +19,14 @@ import (
 // in the substitute must not fail the target. So at the first step in which the substitute departs from the recording and the target does not follow
 // it, the run is discarded, and the case runs against the recording.
 
-// substituted reports whether the oracle is a substitute for the server that the case was recorded from.
+// substituted reports whether the oracle is another patch release that runs only because the release that the case was recorded from is not
+// available.
 func (r *run) substituted() bool {
 	return r.cfg.Substitute && r.cfg.referenceKind() != refkind.OtherBuild && r.foreign && r.c.Header.Recorded == oracle.RecordedRelease().Short()
 }
 
-// runRecorded runs a case against its recording, after a substitute oracle has departed from that recording. changed says how it did.
+// runRecorded runs a case against its recording. It is for an oracle that only stands in for the recorded release, and has not answered as
+// recorded. changed says how its answer differed.
 func runRecorded(ctx context.Context, p prepared, cfg Config, changed string) *verdict.Result {
 	cfg.Oracle, cfg.Reused = nil, nil
 	res := runOnce(ctx, p, cfg)
@@ -32,7 +34,8 @@ func runRecorded(ctx context.Context, p prepared, cfg Config, changed string) *v
 	return res
 }
 
-// isForeign reports whether d is a foreign reference for a case: d, or the server that the case was recorded from, is not Redis 8.6.3.
+// isForeign reports whether d is a foreign reference, whose answers need not match the case's recording. That is so if d, or the server that the
+// case was recorded from, is not Redis 8.6.3.
 func isForeign(c *scenario.Case, d oracle.Driver) bool {
 	if d == nil {
 		return false
@@ -41,7 +44,8 @@ func isForeign(c *scenario.Case, d oracle.Driver) bool {
 	return !d.Identity().SameRelease(recorded) || c.Header.Recorded != "" && !oracle.ParseShort(c.Header.Recorded).SameRelease(recorded)
 }
 
-// foreignSlowdown multiplies a case's deadline with a foreign reference, on which every wait may time out.
+// foreignSlowdown multiplies a case's deadline if the reference is not the server that the case was recorded from, because every wait may then time
+// out.
 const foreignSlowdown = 4
 
 // comparesWithOthers reports whether the recorded answers of other references apply to a case. They do not if the case is for the target alone, or is
@@ -51,7 +55,7 @@ func (r *run) comparesWithOthers() bool {
 	return !h.TargetOnly && !h.OwnAnswers && h.Reference == ""
 }
 
-// openRecordings gives the judge the recordings of [Config].Any and [Config].Like.
+// openRecordings gives the judge the recordings of other real servers whose answers the target may give too ([Config].Any and [Config].Like).
 func (r *run) openRecordings() {
 	if r.cfg.Target == nil || !r.comparesWithOthers() {
 		return
@@ -75,7 +79,7 @@ func (r *run) referenceLacks() feature.Set {
 // SameDespiteDialect reports whether two answers are equal, apart from what Redis and Valkey write differently into every packet.
 func SameDespiteDialect(a, b []string) bool { return compare.SameDespiteDialect(a, b) }
 
-// RedisBugRemark says how a fault in a case relates to the known bug of Redis that the case triggers. It is empty if there is none.
+// RedisBugRemark says how a server's failure in a case relates to the known bug of Redis that the case triggers. It is empty if there is none.
 func RedisBugRemark(c *scenario.Case, step *verdict.Step, f *verdict.Fault) string {
 	return compare.RedisBugRemark(c, step, f)
 }

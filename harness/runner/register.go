@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// input describes the case for the register. If a server fails in this run and nobody has the result judged, the register uses the description to
-// repeat the case itself.
+// input describes the case for the register, which records every failure of a run. If a server fails in this case and no caller has the judge rule
+// on the result, the description lets the case be rerun for that failure.
 func (r *run) input() register.Input {
 	c, text, first := r.c.Case, r.res.CaseText, r.cfg
 	return register.Input{
@@ -32,9 +32,10 @@ func (r *run) input() register.Input {
 	}
 }
 
-// registerFaults adds to the register the failures that the drivers cannot see: hangs, broken invariants, and exits that the case has not asked for.
+// registerFaults adds to the run's register of failures those that the drivers cannot see: hangs, broken invariants, and exits that the case has
+// not asked for.
 func (r *run) registerFaults(ctx context.Context) {
-	if ctx.Err() != nil { // a step that was cut short may look like anything
+	if ctx.Err() != nil { // a step that was canceled may look like any failure
 		return
 	}
 	for i := range r.res.Steps {

@@ -8,7 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// runReusing runs a case with [Config.Reused] as the oracle. It returns nil if the case must run on a fresh oracle.
+// runReusing runs a case with a reference server that earlier cases may have used ([Config.Reused]). It returns nil if the
+// case must run on a fresh server.
 func runReusing(ctx context.Context, p prepared, cfg Config) *verdict.Result {
 	c := p.c.Case
 	if cfg.Reused == nil || cfg.Target == nil || cfg.Explore || !cfg.trusts(c, cfg.Reused) || isForeign(c, cfg.Reused) ||
@@ -29,7 +30,8 @@ func offRecording(step verdict.Step) bool {
 	return o != nil && (o.Fault != nil || !slices.Equal(o.Lines, step.Want))
 }
 
-// suspectsReused reports whether the oracle has reused servers that did not answer as recorded. Later cases must not get them.
+// suspectsReused reports whether the reference's servers were reused from earlier cases, and did not answer as recorded. Later
+// cases must not get those servers.
 func (r *run) suspectsReused() bool {
 	return r.cfg.Oracle == r.cfg.Reused && slices.ContainsFunc(r.res.Steps, offRecording)
 }

@@ -59,16 +59,17 @@ func prepare(source *scenario.Case, cfg Config) prepared {
 type run struct {
 	prepared
 	cfg      Config
-	foreign  bool                              // the oracle is a foreign reference
-	builders map[verdict.Source]*build.Builder // of the sides that were probed
+	foreign  bool                              // the case's recorded answers need not hold for this oracle
+	builders map[verdict.Source]*build.Builder // set up the topology; only for sides that were probed
 	missing  feature.Set                       // what the case needs and a side lacks
-	setUp    []execute.SideConfig              // the oracle first, if there is one
+	setUp    []execute.SideConfig              // the configuration of each side; the oracle's first, if there is one
 	sides    *execute.Lockstep                 // nil until the case is known to run
 	judge    *compare.Judge
-	facts    *state.Comparison // of the last full snapshot
+	facts    *state.Comparison // the comparison of the last snapshot of all nodes
 	res      *verdict.Result
-	// replacedLines has the lines of the set-up steps that the builder has carried out in another way, and answered for the target. breachLines has
-	// the lines of the steps that passed, and were failed afterward for an invariant that is always broken.
+	// replacedLines has the lines of the set-up steps that the target did not run as written, because its topology was built in another way and the
+	// builder gave the answer. breachLines has the lines of the steps that passed at first, and were failed afterward to report an invariant that
+	// the probe has already found broken, and that one case reports for all.
 	replacedLines, breachLines []int
 }
 
@@ -226,7 +227,7 @@ func (r *run) runSteps(ctx context.Context) {
 		}
 		r.sides.NoteReported(step)
 	}
-	r.judge.Reaches(number + 1) // the checks after the last step
+	r.judge.Reaches(number + 1) // one past the last step stands for the checks at the end of the case
 }
 
 // step runs a step of the case.
@@ -289,8 +290,7 @@ func (r *run) finish() *verdict.Result {
 	return res
 }
 
-// inputDigest covers what was sent: the steps without their expected blocks, the
-// seed and the mode.
+// inputDigest returns a hash of what was sent: the steps without their expected blocks, the seed and the mode.
 func (r *run) inputDigest() string {
 	h := sha256.New()
 	fmt.Fprintf(h, "seed=%d mode=%s\n", r.cfg.Seed, r.cfg.Mode)
@@ -300,8 +300,7 @@ func (r *run) inputDigest() string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// outputDigest covers what the judged side answered, in canonical text: the
-// target's answers, or the oracle's where there is no target.
+// outputDigest returns a hash of the folded and masked answers of the target, or of the oracle where there is no target.
 func (r *run) outputDigest() string {
 	h := sha256.New()
 	for i := range r.res.Steps {

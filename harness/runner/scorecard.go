@@ -28,7 +28,8 @@ func (r *run) scores() bool {
 	return r.cfg.inSuite && r.cfg.probedTarget() && r.cfg.referenceKind() != refkind.OtherBuild && !r.c.Header.TargetOnly && !r.traits.Mixed
 }
 
-// score sets [verdict.Step].Score and [verdict.Result].Skipped. It must be called after addGrids, which counts the cells of a sheet.
+// score counts the case's answers for the compatibility table, in [verdict.Step].Score and [verdict.Result].Skipped. It must be called after
+// addGrids, which counts the cells of a sheet.
 func (r *run) score() {
 	if !r.scores() {
 		return
@@ -46,14 +47,14 @@ func (r *run) score() {
 			for name, n := range r.planned(sheet, st) {
 				res.Skipped.Add(name, outcome.Score{Skipped: n})
 			}
-		case r.cfg.despiteMissing: // it runs only because there is a baseline
+		case r.cfg.despiteMissing: // the case lacks a feature, and runs only because there is a baseline
 			r.scoreUnreached(&res.Skipped, sheet, st)
 		case res.Unreached == outcome.TargetLacks && len(res.Steps) == 0, lacks != 0 && len(res.Steps) > 0:
 			r.scoreUnreached(&res.Skipped, sheet, st)
-		case res.NotRun && len(res.Steps) > 0 && st.Step.Line > cmp.Or(end, &res.Steps[len(res.Steps)-1]).Line: // its set-up has failed
+		case res.NotRun && len(res.Steps) > 0 && st.Step.Line > cmp.Or(end, &res.Steps[len(res.Steps)-1]).Line: // the case's set-up has failed
 			r.scoreUnreached(&res.Skipped, sheet, st)
 		case end == nil || st.Step.Line <= end.Line:
-		default: // the judge may still rule that the difference is the reference's, and then takes this back with it
+		default: // kept in the step that differed, so that it is dropped if the judge blames the reference for that step
 			r.scoreUnreached(&end.Score, sheet, st)
 		}
 	}
@@ -81,7 +82,8 @@ func (r *run) scoreSteps() (end *verdict.Step) {
 	return end
 }
 
-// hasPassed reports whether a step passed when it ran, even if it was failed afterward for an invariant that is always broken.
+// hasPassed reports whether a step passed when it ran, even if it was failed afterward to report an invariant that the probe has already found
+// broken on a new node. One case reports such an invariant for all.
 func (r *run) hasPassed(step *verdict.Step) bool {
 	return step.Verdict == verdict.Pass || slices.Contains(r.breachLines, step.Line)
 }
@@ -129,7 +131,7 @@ func (r *run) scoreUnreached(to *outcome.Answers, sheet *matrix.Sheet, st *Readi
 		command = row.Command()
 	}
 	first, second, _ := strings.Cut(command, " ")
-	// A server that lacks one of the data commands has most of the others.
+	// The data commands are exempt: a server that lacks one of them still has most of the others.
 	if name, ofRedis := scorecard.RowOf(command); ofRedis && feature.OfCommand(first, second)&r.cfg.Probed.Lacks&^feature.Data != 0 {
 		to.Add(name, outcome.Score{Unknown: true})
 	}
@@ -148,7 +150,8 @@ func rowFor(command string, want []string) string {
 	return cmp.Or(scorecard.DispatchRow(want[0]), name)
 }
 
-// onlyPrepares reports whether a step is set-up, which hundreds of cases repeat, or may have been replaced by the builder.
+// onlyPrepares reports whether a step is set-up, which hundreds of cases repeat, or may not have run as written because the topology was built in
+// another way.
 func (r *run) onlyPrepares(st *Reading) bool {
 	step := r.plan.Of(st)
 	return step.Setup || step.Role != plan.RoleNone && r.builders[verdict.Target].Builds()
@@ -214,7 +217,7 @@ func (r *run) scoreRow(step *verdict.Step, cells []matrix.Cell, want, got []stri
 	command, _ := scorecard.RowOf(cells[0].Row.Command())
 	switch {
 	case matrix.Missing(step.Target.Lines) && command == cells[0].Row.Name:
-		all := step.Score.Sum() // its refusals are wrong only because it is missing
+		all := step.Score.Sum() // the target lacks the command, which explains all its wrong replies
 		all.Unknown = true
 		step.Score = outcome.Answers{command: all}
 	case slices.ContainsFunc(got, func(answer string) bool {

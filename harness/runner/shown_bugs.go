@@ -12,9 +12,9 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// referenceBugs returns the known bugs of the reference for which cells of a sheet are left out. A cell that crashes the reference would otherwise
-// cost all later cells. For a recording or a recorded build, the table of known bugs decides. Any other build is tested for each bug, on separate
-// servers.
+// referenceBugs returns the known bugs of the reference whose cells a sheet must leave out. A cell that crashes the reference would otherwise keep
+// all later cells from running. For a recording or a recorded build, the table of known bugs decides. Any other build is tested for each bug, on
+// separate servers.
 func (cfg Config) referenceBugs(ctx context.Context, c *scenario.Case) bugs.Detectors {
 	if cfg.Oracle == nil {
 		return cfg.bugsWithoutReference(c)
@@ -30,8 +30,8 @@ func (cfg Config) referenceBugs(ctx context.Context, c *scenario.Case) bugs.Dete
 	return cfg.Unrecorded.shown
 }
 
-// bugsWithoutReference returns the bugs whose cells were left out when the expected answers were made, so that the target gets the same cells. Those
-// answers come from a run of two builds, which the target now repeats alone, or else from the recording.
+// bugsWithoutReference returns the known bugs whose cells were left out of a sheet when the expected answers were made, so that the target gets the
+// same cells. Those answers come from a run of two builds, which the target now repeats alone, or else from the recording.
 func (cfg Config) bugsWithoutReference(c *scenario.Case) bugs.Detectors {
 	if cfg.referenceKind() == refkind.OtherBuild && cfg.Unrecorded != nil {
 		return cfg.Unrecorded.shown
@@ -39,7 +39,8 @@ func (cfg Config) bugsWithoutReference(c *scenario.Case) bugs.Detectors {
 	return bugs.Detect(oracle.ParseShort(c.Header.Recorded))
 }
 
-// confirmedBugs returns the bugs that the table lists for the reference's version, except for those whose test case shows that this build has the fix.
+// confirmedBugs returns the bugs that the table of known bugs lists for the reference's version, except for those whose test case shows that this
+// build has the fix.
 func (cfg Config) confirmedBugs(ctx context.Context) bugs.Detectors {
 	alone := Config{Oracle: cfg.Oracle, Mode: Strict, Explore: true, SkipEnd: true, starts: cfg.starts}
 	return bugs.Detect(cfg.Oracle.Identity()).Confirmed(func(trial *scenario.Case) []string {
@@ -62,7 +63,8 @@ func (cfg Config) crashingBugs(ctx context.Context) bugs.Detectors {
 	})
 }
 
-// ShownBugs caches which known bugs of its series a reference has shown. The zero value is ready to use, and it is safe for concurrent use.
+// ShownBugs caches which known bugs of its release series a reference really has. The zero value is ready to use, and it is safe for concurrent
+// use.
 type ShownBugs struct {
 	once  sync.Once
 	shown bugs.Detectors

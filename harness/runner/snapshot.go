@@ -27,7 +27,7 @@ const settleTime = 3 * time.Second
 // five seconds, and a replica connects once a second.
 const transferTime = 12 * time.Second
 
-// settling tracks how long to wait for the snapshots of two sides to agree. Its times count from the first snapshot.
+// settling tracks how long to wait for the snapshots of two sides to agree. Its times are measured from the first snapshot.
 type settling struct {
 	// transferred is when the target alone was last seen in a transfer, such as a full synchronization. Its facts need time to settle after that.
 	transferred time.Duration

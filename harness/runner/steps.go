@@ -8,77 +8,77 @@ import (
 
 // These are the types of parsed steps. Package verb documents them.
 type (
-	// Op is [verb.Op].
+	// Op is the action of a parsed step, with its arguments; see [verb.Op].
 	Op = verb.Op
-	// Reading is [verb.Reading].
+	// Reading is a parsed step; see [verb.Reading].
 	Reading = verb.Reading
-	// Verb is [verb.Verb].
+	// Verb is one thing that a step can do, with its syntax and documentation; see [verb.Verb].
 	Verb = verb.Verb
-	// Where is [verb.Where].
+	// Where is the position of a verb in a step; see [verb.Where].
 	Where = verb.Where
-	// Sent is [verb.Sent].
+	// Sent is a packet that a puppet sends; see [verb.Sent].
 	Sent = verb.Sent
-	// StartNode is [verb.StartNode].
+	// StartNode starts a server; see [verb.StartNode].
 	StartNode = verb.StartNode
-	// Directive is [verb.Directive].
+	// Directive is a setting in a node's redis.conf; see [verb.Directive].
 	Directive = verb.Directive
-	// Command is [verb.Command].
+	// Command sends a command to a node and reads the reply; see [verb.Command].
 	Command = verb.Command
-	// Send is [verb.Send].
+	// Send sends commands to a node without reading their replies; see [verb.Send].
 	Send = verb.Send
-	// Recv is [verb.Recv].
+	// Recv reads replies or push messages from a node; see [verb.Recv].
 	Recv = verb.Recv
-	// StartPuppet is [verb.StartPuppet].
+	// StartPuppet starts a scripted peer; see [verb.StartPuppet].
 	StartPuppet = verb.StartPuppet
-	// Set is [verb.Set].
+	// Set changes the fields that a puppet announces; see [verb.Set].
 	Set = verb.Set
-	// Dial is [verb.Dial].
+	// Dial opens a link from a puppet to a node's bus port; see [verb.Dial].
 	Dial = verb.Dial
-	// Packet is [verb.Packet].
+	// Packet describes a bus packet to build; see [verb.Packet].
 	Packet = verb.Packet
-	// SendPacket is [verb.SendPacket].
+	// SendPacket makes a puppet send a packet; see [verb.SendPacket].
 	SendPacket = verb.SendPacket
-	// RecvPacket is [verb.RecvPacket].
+	// RecvPacket makes a puppet wait for a packet; see [verb.RecvPacket].
 	RecvPacket = verb.RecvPacket
-	// Awaited is [verb.Awaited].
+	// Awaited describes the packet that a puppet waits for; see [verb.Awaited].
 	Awaited = verb.Awaited
-	// Reply is [verb.Reply].
+	// Reply makes a puppet wait for a packet and answer it; see [verb.Reply].
 	Reply = verb.Reply
-	// Fence is [verb.Fence].
+	// Fence waits until a node has processed all that a puppet has sent on a link; see [verb.Fence].
 	Fence = verb.Fence
-	// CloseLink is [verb.CloseLink].
+	// CloseLink closes one of a puppet's bus links; see [verb.CloseLink].
 	CloseLink = verb.CloseLink
-	// Listen is [verb.Listen].
+	// Listen opens a puppet's client port; see [verb.Listen].
 	Listen = verb.Listen
-	// Accept is [verb.Accept].
+	// Accept waits for a node to connect to a puppet's client port; see [verb.Accept].
 	Accept = verb.Accept
-	// ClientRecv is [verb.ClientRecv].
+	// ClientRecv reads a node's commands at a puppet's client port; see [verb.ClientRecv].
 	ClientRecv = verb.ClientRecv
-	// ClientSend is [verb.ClientSend].
+	// ClientSend sends a node commands from a puppet's client port; see [verb.ClientSend].
 	ClientSend = verb.ClientSend
-	// ClientAnswer is [verb.ClientAnswer].
+	// ClientAnswer sends a node one reply from a puppet's client port; see [verb.ClientAnswer].
 	ClientAnswer = verb.ClientAnswer
-	// ClientClose is [verb.ClientClose].
+	// ClientClose closes a connection to a puppet's client port; see [verb.ClientClose].
 	ClientClose = verb.ClientClose
-	// Question is [verb.Question].
+	// Question is the query that a wait, hold or agree step repeats; see [verb.Question].
 	Question = verb.Question
-	// Wait is [verb.Wait].
+	// Wait polls a node until it gives the expected answer, or checks that it keeps giving it; see [verb.Wait].
 	Wait = verb.Wait
-	// Agree is [verb.Agree].
+	// Agree polls several nodes until all give the expected answer; see [verb.Agree].
 	Agree = verb.Agree
-	// Snapshot is [verb.Snapshot].
+	// Snapshot prints one view of a node's state; see [verb.Snapshot].
 	Snapshot = verb.Snapshot
-	// FullSnapshot is [verb.FullSnapshot].
+	// FullSnapshot reads the facts of every running node; see [verb.FullSnapshot].
 	FullSnapshot = verb.FullSnapshot
-	// Kill is [verb.Kill].
+	// Kill kills a node as SIGKILL does; see [verb.Kill].
 	Kill = verb.Kill
-	// Restart is [verb.Restart].
+	// Restart starts a node again from its files; see [verb.Restart].
 	Restart = verb.Restart
-	// Pause is [verb.Pause].
+	// Pause freezes a node as SIGSTOP does; see [verb.Pause].
 	Pause = verb.Pause
-	// Resume is [verb.Resume].
+	// Resume lets a paused node run again; see [verb.Resume].
 	Resume = verb.Resume
-	// Partition is [verb.Partition].
+	// Partition cuts, heals or delays the bus links between nodes; see [verb.Partition].
 	Partition = verb.Partition
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// SetUp is something that a case sets up before it can compare anything: its topology, or a node with certain directives.
+// SetUp is something that a case sets up before it can compare anything: its topology, or a node with certain redis.conf directives.
 type SetUp struct {
 	// Kind is equal for set-ups that are so alike that a server which manages one can be expected to manage the others.
 	Kind string
@@ -35,7 +35,7 @@ func (d Demand) SetUps(p *Probed, driver oracle.Driver) (out []SetUp) {
 // Try builds the set-up on the target, and returns why that failed, or "". cfg needs only Target, Probed and Pace.
 func (s SetUp) Try(ctx context.Context, cfg Config) (why string) {
 	cfg.until, cfg.onlySetUp, cfg.SkipEnd, cfg.Mode = s.until, true, true, Strict
-	// A broken invariant is a result of the case, and does not keep it from running.
+	// Accept every cause, because a broken invariant is a result of the case, and does not mean that its set-up has failed.
 	cfg.Causes = func(*scenario.Case, *verdict.Result, *verdict.Step) []verdict.Cause {
 		return []verdict.Cause{{Known: "only the set-up is tried"}}
 	}
@@ -46,7 +46,7 @@ func (s SetUp) Try(ctx context.Context, cfg Config) (why string) {
 			return fmt.Sprint(t.Fault.Kind, " at ", step)
 		}
 	}
-	if res.Verdict != verdict.Skip || len(res.Steps) == 0 { // a case that is skipped at once lacks something of ours
+	if res.Verdict != verdict.Skip || len(res.Steps) == 0 { // a skip before any step is due to the harness, not the target
 		return ""
 	}
 	last := &res.Steps[len(res.Steps)-1]
@@ -56,7 +56,7 @@ func (s SetUp) Try(ctx context.Context, cfg Config) (why string) {
 	if !res.NotRun {
 		return res.Cause
 	}
-	if _, why, _ := strings.Cut(res.Cause, ": "); strings.HasPrefix(last.Text, "node ") { // it has the server's last words
+	if _, why, _ := strings.Cut(res.Cause, ": "); strings.HasPrefix(last.Text, "node ") { // the cause has the last line of the server's log
 		return why
 	}
 	return strings.ReplaceAll(last.Text, "\n", " ") + " " + judge.FirstDifference(last.Want, last.Target.Lines)

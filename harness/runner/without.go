@@ -13,12 +13,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
-// maxRepeats is how often a case is repeated, each time without one more step. A sheet has no limit, because its repetition continues after the row
-// that has ended it.
+// maxRepeats limits how often a case is repeated to get past a step that has ended it, each time with one more step left out. A sheet has no limit,
+// because its repetition continues after the row that has ended it.
 const maxRepeats = 8
 
-// without returns the case c without the input of some steps, for [judge.Pair].Without. It returns nil if there is nothing more to leave out, or if
-// the case has been repeated too often.
+// without returns a repetition of the case c that leaves out whatever made the given steps fail, so that one problem does not hide the next
+// ([judge.Pair].Without). It returns nil if there is nothing more to leave out, or if the case has been repeated too often.
 func (cfg Config) without(c *scenario.Case, steps []*verdict.Step) *judge.Case {
 	read, before := Read(c), cfg
 	cfg.leftOut = slices.Clone(cfg.leftOut)
@@ -89,8 +89,8 @@ func (cfg Config) trigger(steps []*Reading) int {
 	return steps[len(steps)-1].Step.Line
 }
 
-// omit runs the case without the steps on some lines, or with before without the input that precedes them, for [judge.Pair].Omit. It never leaves out
-// a set-up step as that preceding input, because without its set-up nothing in the case would differ.
+// omit runs the case without the steps on the given lines, for [judge.Pair].Omit. If before is set, it leaves out the last step before those lines
+// that changes something instead. That step is never a set-up step, because without its set-up nothing in the case would differ.
 func (cfg Config) omit(ctx context.Context, c *scenario.Case, lines []int, before bool) *verdict.Result {
 	parsed := verb.Parse(c)
 	at := slices.IndexFunc(parsed.Steps, func(st *Reading) bool { return st.Step.Line == lines[0] })

@@ -7,10 +7,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
-// This file keeps the rows that a server has added to a sheet of the matrix from its own tables. No case file has the calls of those rows, so the set
-// of recorded answers stores them.
+// A sheet gets extra rows for the commands, options and directives that a live server lists and the case files do not know. No case file has the
+// calls of those rows, so this file stores them with the server's recorded answers.
 
-// addedRow is a row that a server has added to a sheet from its own tables, with the server's answer.
+// addedRow is a row of a sheet that is not in the case file, but comes from a server's own tables, with that server's answer.
 type addedRow struct {
 	// name and input are the row's name and the input lines of its step.
 	name          string
@@ -26,7 +26,7 @@ func (r *addedRow) addAnswer(line string) (err error) {
 	return err
 }
 
-// rowFor returns the stored form of an added step, or nil.
+// rowFor returns the stored row for a step that was added to a sheet, or nil.
 func (e *entry) rowFor(st *scenario.Step) *addedRow {
 	at := slices.IndexFunc(e.rows, func(r *addedRow) bool { return r.name == matrix.NameOf(st) && slices.Equal(r.input, st.Input) })
 	if at < 0 {
@@ -35,7 +35,7 @@ func (e *entry) rowFor(st *scenario.Step) *addedRow {
 	return e.rows[at]
 }
 
-// withRows returns a case with the rows of an entry and their answers. It changes the steps of c.
+// withRows returns the case c with the added rows that e stores, and with their recorded answers. It changes the steps of c.
 func (e *entry) withRows(c *scenario.Case) *scenario.Case {
 	if len(e.rows) == 0 {
 		return c
@@ -55,7 +55,7 @@ func (e *entry) withRows(c *scenario.Case) *scenario.Case {
 	return c
 }
 
-// ownSteps counts the steps that a case has in its file. The added steps come after those.
+// ownSteps counts the steps that a case has in its file. The rows that were added from a server's tables come after those.
 func ownSteps(c *scenario.Case) int {
 	return len(slices.DeleteFunc(slices.Clone(c.StepList()), func(st *scenario.Step) bool { return st.Added }))
 }

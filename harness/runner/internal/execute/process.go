@@ -62,7 +62,7 @@ func (c *call) resume() (Output, error) {
 	return c.okUnless(err)
 }
 
-// okUnless answers ok, or returns err with the verb and the node.
+// okUnless returns the answer "ok" if err is nil. Otherwise it returns err, prefixed with the step's verb and node.
 func (c *call) okUnless(err error) (Output, error) {
 	if err != nil {
 		return Output{}, fmt.Errorf("%s %s: %w", c.Verb.Name, c.node.name, err)

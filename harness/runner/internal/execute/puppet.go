@@ -26,7 +26,8 @@ import (
 // actor is a started puppet.
 type actor struct {
 	*puppet.Puppet
-	// uncounted is the number of packets of the fence's type sent on each link since its last fence.
+	// uncounted is, for each link, how many packets of the type that a fence step uses have been sent since the link's
+	// last fence. A fence waits until the node has counted such a packet, so it must allow for these.
 	uncounted map[string]int
 	conns     map[string]*client.Conn // the accepted client connections, by name
 	// heartbeats has the links on which the verb inject sends PINGs in the puppet's name.
@@ -114,7 +115,7 @@ func (c *call) sendPacket(ctx context.Context, op *verb.SendPacket) (Output, err
 	if err != nil {
 		return Output{}, err
 	}
-	guard.Exercise(frame) // so that the case of a codec bug reproduces it
+	guard.Exercise(frame) // tests our own codec on the frame, so that the case saved for a codec bug reproduces that bug
 	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, replyTimeout))
 	defer cancel()
 	p.sent(link, frame, op.Times)
@@ -124,7 +125,8 @@ func (c *call) sendPacket(ctx context.Context, op *verb.SendPacket) (Output, err
 	return linkAnswer(p.SendPieces(ctx, link, frame, op.Cuts...))
 }
 
-// linkAnswer answers a write or a close: "closed" if the link is gone, and otherwise ok.
+// linkAnswer returns the answer to a step that writes to a link or closes it: "closed" if err says that the link is
+// gone, and otherwise "ok".
 func linkAnswer(err error) (Output, error) {
 	if errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
 		return status(verb.Closed), nil

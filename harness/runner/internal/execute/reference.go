@@ -34,7 +34,7 @@ func (l *referenceAnswer) publish(w verdict.Source, a *verdict.Answer) {
 	}
 }
 
-// goal is what a side waits for in a step.
+// goal is the answer that a side polls for in a wait step.
 type goal struct {
 	*referenceAnswer          // nil if only the recording defines the goal
 	want             []string // nil accepts any stable answer
@@ -49,8 +49,8 @@ func (s *side) goal(st *scenario.Step) *goal {
 	return g
 }
 
-// met reports whether seen ends the wait. The recorded answer does so only if the reference gave it too. Otherwise more is the extra time
-// that the wait gets.
+// met reports whether the answer seen ends the wait. With a foreign reference, the recorded answer ends it only if that reference gave it too. If
+// the reference did not, its answer becomes the goal, and more is the extra time to reach that goal.
 func (g *goal) met(ctx context.Context, seen []string) (met bool, more time.Duration) {
 	if g.want == nil || !slices.Equal(seen, g.want) {
 		return false, 0

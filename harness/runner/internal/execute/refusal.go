@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// refusal is the answer for a server that exited at startup. The answer names the offending directive if the log does, and otherwise has the last log
-// message. An unknown directive counts as a missing feature, except on the bundled node, which must know all of Redis's directives.
+// refusal is the answer for a server that exited at startup. The answer names the offending redis.conf directive if the log does, and otherwise has
+// the last log message. An unknown directive counts as a missing feature, except on the bundled node, which must know all of Redis's directives.
 func refusal(id oracle.Identity, log string) Output {
 	out := Output{Kind: "start", Lines: []string{"refused to start"}, lacks: moduleRefused(log)}
 	lines := splitLines(strings.TrimSpace(log))

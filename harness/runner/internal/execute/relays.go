@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// newRelays returns a network of relays whose traffic is traced.
+// newRelays returns a network of relays, the proxies through which a case cuts or delays bus links. Their traffic is recorded in t.
 func newRelays(t *trace, over *transport.TLS) *relay.Net {
 	return relay.New(relay.Config{TLS: over, Trace: func(ev relay.TraceEvent) {
 		if ev.Fate != relay.Held {

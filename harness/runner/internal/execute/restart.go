@@ -17,8 +17,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Proofs caches the checks of servers that have passed, such as a restart from a given nodes.conf. The zero value is ready to use, and it
-// is safe for concurrent use.
+// Proofs remembers which checks a server has already passed, such as a restart from a given nodes.conf, so that other cases need not repeat them.
+// The zero value is ready to use, and it is safe for concurrent use.
 type Proofs struct {
 	proofs sync.Map // state -> *proof
 }
@@ -29,13 +29,13 @@ type proof struct {
 	good bool       // an attempt has succeeded
 }
 
-// stateOf returns the cache key for a side, its server and the shape of a nodes.conf.
+// stateOf returns the cache key for a side, its server and the shape of a nodes.conf, which is the file without its numbers and names.
 func stateOf(w verdict.Source, d oracle.Driver, shape string) string {
 	return string(w) + "\n" + d.Identity().String() + "\n" + shape
 }
 
-// prove calls start, unless it has already succeeded for this state. Only one attempt runs at a time. Other callers wait, which is not charged to b,
-// and make their own attempt if the first fails, because only success is cached.
+// prove calls start, unless it has already succeeded for this state. Only one attempt runs at a time. Other callers wait, which does not count
+// against the time budget b, and make their own attempt if the first fails, because only success is cached.
 func (p *Proofs) prove(ctx context.Context, b *budget, state string, start func() error) error {
 	if p == nil {
 		return start()
@@ -111,7 +111,7 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 	spec := f.node.spec
 	spec.Files = map[string][]byte{"nodes.conf": f.conf}
 	for _, d := range spec.Directives {
-		if acl := f.node.spec.Files[d[1]]; d[0] == "aclfile" && acl != nil { // no server starts without it
+		if acl := f.node.spec.Files[d[1]]; d[0] == "aclfile" && acl != nil { // a server does not start if its ACL file is missing
 			spec.Files[d[1]] = acl
 		}
 	}
@@ -179,8 +179,8 @@ func (s *side) confShape(conf []byte) string {
 	return shapeOf(lines)
 }
 
-// shapeOf returns the shape of a folded nodes.conf: numbers become 0, and the actors' names become marks in order of appearance. The shape so still
-// shows which actors refer to each other.
+// shapeOf returns the shape of a nodes.conf whose ids and ports are already replaced by names such as $a.id. Numbers become 0, and the actors'
+// names become $, $$ and so on, in order of appearance. So the shape still shows which actors refer to each other.
 func shapeOf(lines []string) string {
 	bare := func(line string) string { return digits.ReplaceAllString(actorIn.ReplaceAllString(line, ""), "0") }
 	slices.SortStableFunc(lines, func(a, b string) int { return strings.Compare(bare(a), bare(b)) })
@@ -194,8 +194,8 @@ func shapeOf(lines []string) string {
 	return digits.ReplaceAllString(text, "0")
 }
 
-// restartInPlace kills a node of a target-only case and starts it in its own directory. It is for servers whose state cannot be copied
-// as a nodes.conf.
+// restartInPlace kills a node of a case that runs on the target alone, and starts the node again in its own directory. It is for servers whose
+// state cannot be copied as a nodes.conf.
 func (s *side) restartInPlace(ctx context.Context, n *node) error {
 	if !s.targetOnly || n.down || n.frozen || !n.driver.Capabilities().Has(oracle.CapKill|oracle.CapRestart) {
 		return nil

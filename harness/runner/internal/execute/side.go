@@ -33,7 +33,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// side is the nodes of one driver and their puppets. Only one goroutine uses it at a time.
+// side is the reference or the target in one case: the nodes that its driver starts, and their puppets. Only one goroutine uses it at a time.
 type side struct {
 	// These come from the SideConfig.
 	role     verdict.Source
@@ -51,7 +51,7 @@ type side struct {
 
 	// These come from the Config.
 	oracle        oracle.Driver  // starts nodes with make=oracle; equals driver on the oracle side
-	ofOracle      feature.Server // what the probe found of that driver
+	ofOracle      feature.Server // what the probe found out about the reference's server
 	referenceKind refkind.Kind
 	leftOut       []int
 	seed          uint64
@@ -60,25 +60,25 @@ type side struct {
 	retryPing     bool
 	proven        *Proofs
 
-	// These are for the rows of a sheet. errorTexts caches the canonical lines of their errors.
+	// These fields are for the rows of a sheet. errorTexts caches the error replies of those rows, folded and masked.
 	sheet         *matrix.Sheet
 	referenceBugs bugs.Detectors
 	errorTexts    map[string][]string
 
 	// These come from the case.
 	traits     *plan.Traits
-	omit       string // the omit header, applied to what puppets receive
-	checkAtEnd bool   // see scenario.Header.ProbeAtEnd
-	bothLinks  bool   // see scenario.Header.BothLinks
-	strict     bool   // see Config.Strict
-	targetOnly bool   // see scenario.Header.TargetOnly
-	needsX86   bool   // see verb.Declared.X86
-	snapshots  bool   // it takes a full snapshot
+	omit       string // the header "omit": the parts that are left out of the packets that puppets receive
+	checkAtEnd bool   // invariants are checked only after the last step ("probe: end")
+	bothLinks  bool   // each wait also waits for the links to and from all other nodes ("links: both")
+	strict     bool   // a check's query that is refused for no reason breaks an invariant
+	targetOnly bool   // the case runs on the target alone ("compare: none")
+	needsX86   bool   // the case's answers hold only on an x86 processor
+	snapshots  bool   // the case takes a snapshot of all nodes
 
-	login        []string // see scenario.Header.Login
-	smallBuffers bool     // see scenario.Header.SmallBuffers
+	login        []string // the user and the password of every connection, or nil
+	smallBuffers bool     // links to puppets fill up after a few packets ("buffers: small")
 
-	budget  *budget // for the steps, and then for the end-of-case checks
+	budget  *budget // the time allowed for the steps, and then for the end-of-case checks
 	names   *names.Table
 	nodes   map[string]*node
 	order   []string // node names in start order
@@ -97,21 +97,21 @@ type side struct {
 	// steps rely on.
 	departed, adrift bool
 
-	// broken has the invariants that are known to be broken, and so are set aside. breaches has the failed checks that were set aside for that
-	// reason.
+	// broken has the invariants that the server is already known to break. A failed check of one of them does not fail the step, and is collected
+	// in breaches instead.
 	broken             []failure.Signature
 	breaches           []Breach
 	firstInvariantOnly bool
 
 	// These belong to the current step.
 	line      int
-	expect    []string // its block, for its placeholders
+	expect    []string // the step's expected block, which may have placeholders such as <any>
 	limit     limit
 	turn      turn
 	waiter    *waiter
 	reference *referenceAnswer
 	sightings *sightings
-	// alternatives are the answers of other servers that the target may give too.
+	// alternatives are the recorded answers of other real servers to this step. The target may give any of them.
 	alternatives [][]string
 }
 
@@ -140,9 +140,9 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 	return s
 }
 
-// Output is a verb's result before folding and masking.
+// Output is the raw result of a step, before its ids and ports are folded into names such as $a.id, and before masks apply.
 type Output struct {
-	// Kind selects the masks.
+	// Kind says what the lines are, such as "CLUSTER NODES" or "packet", and so selects the masks that apply.
 	Kind  string
 	Lines []string
 	// ErrorReply is set when a node answered with an error.
@@ -158,20 +158,20 @@ type Output struct {
 	unreadable bool
 	// surplus is set when a further reply followed the reply to a command.
 	surplus bool
-	// unexecuted is [verdict.Answer.Unexecuted].
+	// unexecuted names the command that a wait was for, if the server does not have that command. It becomes [verdict.Answer.Unexecuted].
 	unexecuted string
 	// lacks is what the server does not have that the step needs.
 	lacks string
-	// whole is the reply before a filter. It is nil without one.
+	// whole is the complete reply, before the step's filter ("| FIELD ...") selects fields from it. It is nil if the step has no filter.
 	whole *resp.Value
 	// exact holds values that the lines do not show but on which nodes must also agree.
 	exact string
 }
 
-// perform executes one step and returns the side's answer, which includes any fault.
+// perform executes one step and returns the side's answer, which includes any crash, hang, broken invariant or error of the harness.
 func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, Remarks) {
 	if late := s.lag.step(); late > 0 {
-		_ = pause(ctx, late, nil) // the step reports a canceled ctx
+		_ = pause(ctx, late, nil) // the step itself reports a canceled ctx
 	}
 	start := time.Now()
 	s.trace.step(st.Step)
@@ -219,7 +219,7 @@ func (s *side) underTest() bool {
 	return s.referenceKind == refkind.OtherBuild || s.role == verdict.Target
 }
 
-// serverOf returns what the probe found of the server that a driver starts.
+// serverOf returns what the probe found out about the server that a driver starts.
 func (s *side) serverOf(d oracle.Driver) *feature.Server {
 	if d == s.driver {
 		return &s.server
@@ -227,7 +227,7 @@ func (s *side) serverOf(d oracle.Driver) *feature.Server {
 	return &s.ofOracle
 }
 
-// stepError is an error of a step that is not a server's fault.
+// stepError is an error in a step for which no server is to blame. It has the step's line number.
 type stepError struct {
 	line int
 	err  error
@@ -237,7 +237,7 @@ func (e *stepError) Error() string { return fmt.Sprintf("line %d: %v", e.line, e
 
 func (e *stepError) Unwrap() error { return e.err }
 
-// brief returns an error as a line of an answer: folded, and without the line number of its step.
+// brief turns an error into one line of an answer. It folds ids and ports into names, and leaves out the line number of the step.
 func (s *side) brief(err error) string {
 	if inStep, ok := errors.AsType[*stepError](err); ok {
 		err = inStep.err
@@ -269,7 +269,7 @@ func (s *side) execute(ctx context.Context, st *verb.Reading) (out Output, err e
 	return out, err
 }
 
-// canonical folds and masks an output.
+// canonical turns an output into an answer that can be compared: it folds ids and ports into names such as $a.id, and applies the masks.
 func (s *side) canonical(out Output) *verdict.Answer {
 	if out.Kind == rowKind {
 		return &verdict.Answer{Lines: out.Lines, Raw: out.Lines}
@@ -298,14 +298,15 @@ func visible(line string) string {
 	return resp.Quote([]byte(line))
 }
 
-// faultError is an error that is a server's fault, not the harness's.
+// faultError is an error for a failure of a server: a crash, a hang or a broken invariant. Errors of the harness have other types.
 type faultError struct{ verdict.Fault }
 
 func (f *faultError) Error() string {
 	return fmt.Sprintf("node %s: %s: %s", f.Node, f.Kind, f.Detail)
 }
 
-// fault converts an error to a fault. If a node of the side has died, that crash takes precedence.
+// fault converts an error to a [verdict.Fault]: a failure of a server, or else an error of the harness. If a node of the side has died, that crash
+// takes precedence.
 func (s *side) fault(err error) *verdict.Fault {
 	if dead := s.crashed(); dead != nil {
 		return dead
@@ -317,7 +318,7 @@ func (s *side) fault(err error) *verdict.Fault {
 	return &verdict.Fault{Kind: verdict.FaultHarness, Detail: s.names.Fold(err.Error())}
 }
 
-// crashed returns the fault of the first node that exited unexpectedly, or nil.
+// crashed returns the crash of the first node that exited unexpectedly, or nil.
 func (s *side) crashed() *verdict.Fault {
 	for _, name := range s.order {
 		n := s.nodes[name]
@@ -333,20 +334,20 @@ func (s *side) crashed() *verdict.Fault {
 	return nil
 }
 
-// close stops everything and returns the evidence.
+// close stops the side's puppets, relays and nodes. It returns the evidence: logs, nodes.conf files, the transcript and the traffic.
 func (s *side) close() *verdict.Side {
 	ev := &verdict.Side{NodeLogs: s.retired, NodesConf: map[string][]byte{}, Ledgers: map[string][]byte{}, Makes: s.servers()}
 	for _, p := range s.puppets {
 		p.close()
 	}
-	if err := s.relays.Close(); err != nil { // before their nodes stop
+	if err := s.relays.Close(); err != nil { // the relays close before their nodes stop
 		s.trace.note(err.Error())
 	}
 	for _, name := range s.order {
 		n := s.nodes[name]
 		n.closeConns()
 		if n.stopTraffic != nil {
-			_ = n.stopTraffic() // the case has ended before the step that would have asked
+			_ = n.stopTraffic() // the case ended before its step "traffic stop", which reports this error
 		}
 		n.down = true
 		ev.NodeLogs[s.fileName(n)] += n.live.Log()
@@ -357,14 +358,14 @@ func (s *side) close() *verdict.Side {
 			ev.Ledgers[s.fileName(n)] = text
 		}
 	}
-	for _, name := range s.order { // only now, because stopping one node changes the others' logs and files
+	for _, name := range s.order { // the nodes stop only now, because stopping one changes the others' logs and files
 		farewell, err := s.stop(s.nodes[name])
 		ev.NodeLogs[s.fileName(s.nodes[name])] += farewell
 		if err != nil {
 			s.trace.note("node " + name + ": " + err.Error())
 		}
 	}
-	for _, port := range s.ports { // only now is nobody left to dial them
+	for _, port := range s.ports { // the ports are released last, when no node is left to dial them
 		port.Release()
 	}
 	s.names.ReleasePorts()

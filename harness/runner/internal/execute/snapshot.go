@@ -14,7 +14,8 @@ func (c *call) snapshot(ctx context.Context, op *verb.Snapshot) (Output, error) 
 	return c.node.view(ctx, op.View)
 }
 
-// view looks at a node's state.
+// view returns one view of a node's state, such as its CLUSTER NODES or its keys, as the step "snapshot NODE VIEW"
+// prints it.
 func (n *node) view(ctx context.Context, v verb.View) (Output, error) {
 	switch v {
 	case verb.ViewNodes:
@@ -125,7 +126,7 @@ func (n *node) ask(ctx context.Context, args ...string) (string, error) {
 	}
 	text, err := c.Text(args...)
 	if re, isReply := errors.AsType[*client.ReplyError](err); isReply {
-		return "-" + re.Text, nil // an answer like any other
+		return "-" + re.Text, nil // an error reply is compared like any other answer
 	}
 	if err != nil {
 		return "", n.explain(ctx, fmt.Errorf("node %s: %s: %w", n.name, strings.Join(args, " "), err))

@@ -122,21 +122,22 @@ func (s *side) failedStart(ctx context.Context, driver oracle.Driver, name strin
 	return refusal(driver.Identity(), exit.Log), nil
 }
 
-// standalone completes the start of a node that the case runs without cluster mode. A server that ignores the directive, and still has a cluster id,
-// cannot run the case.
+// standalone completes the start of a node that the case runs without cluster mode. A server that ignores "cluster-enabled no", and still has a
+// cluster id, cannot run the case.
 func (s *side) standalone(ctx context.Context, n *node) (Output, error) {
 	c, err := n.checkConn(ctx)
 	if err != nil {
 		return Output{}, err
 	}
-	if id, _ := nodeID(c, n.missing); id != "" && n.driver.Identity().How != oracle.Bundled { // an error is the right answer
+	if id, _ := nodeID(c, n.missing); id != "" && n.driver.Identity().How != oracle.Bundled { // without cluster mode, the query should fail
 		return n.unlessUnsupported("a start without cluster mode", errors.ErrUnsupported)
 	}
 	n.missing |= client.NoClusterMyID | client.NoClusterNodes | client.NoSaveConfig
 	return ok, s.greet(ctx, n)
 }
 
-// accepted leaves out the tuning directives that the server refuses, and adds those of the builder.
+// accepted returns the redis.conf directives to start a node with. It adds those of the side's [Builder], and leaves out those that only tune a
+// server and that this server refuses.
 func (s *side) accepted(directives [][2]string, server *feature.Server) [][2]string {
 	if s.builder != nil {
 		directives = append(s.builder.Directives(), directives...)
@@ -144,7 +145,7 @@ func (s *side) accepted(directives [][2]string, server *feature.Server) [][2]str
 	return slices.DeleteFunc(slices.Clone(directives), func(d [2]string) bool { return plan.IsTuning(d[0], d[1]) && !server.Takes(d[0]) })
 }
 
-// crashAtStart returns a crash fault if err says that the server crashed, and otherwise err.
+// crashAtStart returns a [faultError] for a crash if err says that the server crashed, and otherwise err.
 func crashAtStart(ctx context.Context, node string, err error) error {
 	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && exit.Crashed && ctx.Err() == nil {
 		return &faultError{verdict.Fault{Kind: verdict.FaultCrash, Node: node, Detail: err.Error()}}
@@ -152,7 +153,8 @@ func crashAtStart(ctx context.Context, node string, err error) error {
 	return err
 }
 
-// greet learns the id of a node that has just started, and notes the values whose history a snapshot shows.
+// greet learns the id of a node that has just started. If the case takes snapshots, it also reads the node's initial values, so that a snapshot can
+// show how they have changed.
 func (s *side) greet(ctx context.Context, n *node) error {
 	if err := s.learnID(ctx, n); err != nil || !s.snapshots || s.server.Lacks&plan.SnapshotNeeds != 0 || s.server.AvoidsQueries() {
 		return err

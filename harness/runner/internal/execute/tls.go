@@ -30,8 +30,9 @@ func (s *side) awaitHandshakes(ctx context.Context) {
 	}
 }
 
-// lacksTLS returns a reason not to send a command that enables TLS, or "". A Redis that was built without TLS accepts the directives and then follows
-// a null pointer (config.c:applyTlsCfg). Redis reveals whether it has TLS only when it starts, so a second node is started to find out.
+// lacksTLS returns a reason not to send a command that enables TLS, or "". A Redis that was built without TLS accepts CONFIG SET for the TLS
+// directives, and then follows a null pointer (config.c:applyTlsCfg). Redis reveals whether it has TLS only when it starts, so a second node is
+// started to find out.
 func (n *node) lacksTLS(ctx context.Context, args []string) string {
 	enablesTLS := func(arg string) bool {
 		return slices.Contains([]string{"tls-cluster", "tls-replication", "tls-port"}, strings.ToLower(arg))

@@ -34,7 +34,7 @@ var ErrLostWrite = errors.New("was lost")
 
 const (
 	trafficPause = 2 * time.Millisecond
-	// trafficPatience is how long the cluster may put off one write, for example with redirects or -TRYAGAIN.
+	// trafficPatience is how long the cluster may delay one write, for example with redirects or -TRYAGAIN.
 	trafficPatience = 15 * time.Second
 )
 
@@ -79,7 +79,7 @@ func (c *TrafficClient) round(ctx context.Context) error {
 	return c.increment(ctx)
 }
 
-// checkHealth fails if the first node calls itself online while it loads its data.
+// checkHealth fails if CLUSTER SHARDS on the node c.First lists that node as online while it is still loading its data.
 func (c *TrafficClient) checkHealth(ctx context.Context) error {
 	replies, err := c.ask(ctx, c.First, []string{"CLUSTER", "SHARDS"}, []string{"PING"})
 	if err != nil || errorCode(replies[1]) != "LOADING" {

@@ -9,8 +9,9 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// upgrade kills a node, and starts the side's other server from all the node's files. A refusal to start is an answer, so that a baseline can accept
-// it. A crash of the reference on the target's files is an answer too, because no change of the target can repair that crash.
+// upgrade kills a node, and starts the other server of a mixed cluster in its place, from all the node's files. A refusal to start is an answer, so
+// that a baseline can accept it. A crash of the reference on the target's files is an answer too, because no change of the target can repair that
+// crash.
 func (s *side) upgrade(ctx context.Context, n *node) (out Output, err error) {
 	housed, ok := n.live.(oracle.Housed)
 	if !ok || housed.Dir() == "" {
@@ -37,8 +38,8 @@ func (s *side) upgrade(ctx context.Context, n *node) (out Output, err error) {
 	return out, err
 }
 
-// rewritten returns the directives of a node as CONFIG REWRITE has left them. It leaves out the directives that belong to the driver: ports, the bind
-// address, and paths in dir.
+// rewritten returns the directives in a node's redis.conf as CONFIG REWRITE has left them. It leaves out the directives that belong to the driver:
+// ports, the bind address, and paths in dir.
 func (n *node) rewritten(dir string) (out [][2]string) {
 	text, err := n.live.ReadFile("redis.conf")
 	if err != nil || string(text) == n.live.Conf() {

@@ -13,16 +13,16 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// The interval between polls starts at pollMin and doubles, up to waitMax for wait and holdMax for hold. The interval affects how late a wait sees
-// its condition, never whether the wait sees it. Many cases wait at once, so polling every few milliseconds would dominate their CPU time. A node
-// logs most of the events that are waited for, and a new log line triggers a poll at once.
+// The interval between polls starts at pollMin and doubles, up to waitMax in a wait step and holdMax in a hold step. The interval affects how late
+// a wait sees its condition, never whether the wait sees it. Many cases wait at once, so polling every few milliseconds would dominate their CPU
+// time. A node logs most of the events that are waited for, and a new log line triggers a poll at once.
 const (
 	pollMin   = 2 * time.Millisecond
 	waitMax   = 160 * time.Millisecond
 	loggedMax = 400 * time.Millisecond // replaces waitMax if the node's log can be watched
 	holdMax   = 50 * time.Millisecond
 
-	trustedPoll = 400 * time.Millisecond // for a hold; see SideConfig.Trusted
+	trustedPoll = 400 * time.Millisecond // for a hold step on a reference that has already passed it during recording
 )
 
 func (c *call) wait(ctx context.Context, op *verb.Wait) (Output, error) {
@@ -43,8 +43,8 @@ func (c *call) wait(ctx context.Context, op *verb.Wait) (Output, error) {
 // linksTimeout bounds [node.awaitLinks]. A node assigns an inbound link to its peer at the next PING, which is due within a second.
 const linksTimeout = 5 * time.Second
 
-// awaitLinks waits until CLUSTER LINKS lists count links. It judges nothing: a server need not have the command, and the steps that follow
-// show what a missing link does.
+// awaitLinks waits until CLUSTER LINKS lists count links. It never fails the step, because a server need not have the command, and the later steps
+// show the effect of a missing link.
 func (n *node) awaitLinks(ctx context.Context, count int) {
 	for end := time.Now().Add(slowdown.Limit(ctx, linksTimeout)); n.reachable() && time.Now().Before(end); {
 		checker, err := n.checkConn(ctx)
@@ -62,8 +62,8 @@ func (n *node) awaitLinks(ctx context.Context, count int) {
 	}
 }
 
-// eventually calls look until it returns the expected block, for at most within. It polls at once when n, which may be nil, logs something.
-// last is true for the final call.
+// eventually calls look until it returns the step's expected answer, for at most within. It polls at once when n, which may be nil, logs
+// something. last is true for the final call.
 func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 	look func(ctx context.Context, last bool) (Output, error),
 ) (Output, error) {
@@ -130,7 +130,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 func (c *call) always(ctx context.Context, long time.Duration, ask func(context.Context) (Output, error)) (Output, error) {
 	want := c.Step.Expect
 	if c.side.reference != nil || c.side.referenceKind == refkind.OtherBuild {
-		want = nil // a foreign reference may give another answer, but must keep giving it
+		want = nil // this reference may not answer as recorded, but must keep giving its first answer
 	}
 	defer c.side.clock.accelerate(0)()
 	end := time.Now().Add(c.side.clock.real(long))
@@ -158,7 +158,7 @@ func (c *call) always(ctx context.Context, long time.Duration, ask func(context.
 	}
 }
 
-// query returns a function that asks a node q.
+// query returns a function that sends the query q to the node n and returns the answer.
 func (c *call) query(q verb.Question, n *node, conn string) (ask func(context.Context) (Output, error), err error) {
 	if q.View != "" {
 		return func(ctx context.Context) (Output, error) { return n.view(ctx, q.View) }, nil

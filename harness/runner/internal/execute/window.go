@@ -19,8 +19,8 @@ func (c *call) window(ctx context.Context, op *verb.Window) (Output, error) {
 	return out, err
 }
 
-// inWindow reports whether replies of the step's window are still to be read. The node is then ahead of the step: a broken invariant or a crash could
-// be due to a later command of the window.
+// inWindow reports whether the step is part of a pipeline, sent by a "window" step, that still has unread replies. The node is then ahead of the
+// step, so a broken invariant or a crash could be due to a later command of the pipeline.
 func (s *side) inWindow(st *verb.Reading) bool {
 	n := s.nodes[st.Actor]
 	if n == nil {
@@ -30,7 +30,8 @@ func (s *side) inWindow(st *verb.Reading) bool {
 	return n.unread[conn] > 0 && !conn.Closed()
 }
 
-// exchange is [node.command], unless a window has sent the command already.
+// exchange sends a command and reads its reply, like [node.command]. If a "window" step has already sent the command in its pipeline, exchange only
+// reads the reply.
 func (c *call) exchange(ctx context.Context, args, fields []string) (Output, error) {
 	conn := c.node.conns[c.Conn]
 	if c.node.unread[conn] == 0 || conn.Closed() {

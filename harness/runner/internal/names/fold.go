@@ -25,8 +25,9 @@ const RecordedHost = "127.0.0.1"
 // Fold replaces every id, address and port of the side's actors by its name, in one line.
 func (n *Table) Fold(line string) string { return n.FoldLines([]string{line})[0] }
 
-// FoldLines folds the lines of one answer. Context distinguishes a port from a slot, an epoch or another number: a port follows a host or the word
-// "port", or is next to the host or node id of its entry in a reply.
+// FoldLines replaces the ids, addresses and ports in the lines of one answer with names such as $a.port. Context distinguishes a port from a slot,
+// an epoch or another number: a port follows a host or the word "port", or is next to the host or the node id in a reply such as that of CLUSTER
+// SLOTS.
 func (n *Table) FoldLines(lines []string) []string {
 	f := n.compiled()
 	out := make([]string, len(lines))
@@ -80,7 +81,8 @@ func above16383(port string) bool {
 	return err == nil && n >= slot.Count
 }
 
-// mostPortLike limits how many of the numbers in a case the actors avoid as their ports. Avoiding more would exhaust the ports.
+// mostPortLike limits how many numbers from a case's text are kept from being used as ports of its nodes and puppets. Avoiding more would exhaust
+// the ports.
 const mostPortLike = 256
 
 // fullOfNumbers reports whether an answer has so many numbers that one of them may equal a port by chance. The sides have different ports, so folding
@@ -95,7 +97,8 @@ func fullOfNumbers(lines []string) bool {
 	return n > mostPortLike
 }
 
-// PortLike returns the first numbers in a case that would be folded if an actor had them as its port.
+// PortLike returns the first numbers in a case's text that an answer would show as a name, such as $a.port, if a node or puppet had them as its
+// port. The caller avoids those ports.
 func PortLike(text []byte) (numbers []int) {
 	for digits := range strings.FieldsFuncSeq(string(text), func(r rune) bool { return r < '0' || r > '9' }) {
 		if n, err := strconv.ParseUint(digits, 10, 15); err == nil && n >= slot.Count && len(numbers) < mostPortLike &&

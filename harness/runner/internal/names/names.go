@@ -1,5 +1,6 @@
-// Package names translates between the references of a case, such as $a.id, and the ids, addresses and ports that its actors have on one side.
-// Folding is the inverse of expanding, so both sides print the same text although all their addresses and ids differ.
+// Package names translates between the references of a case, such as $a.id, and the ids, addresses and ports that its actors (nodes and
+// puppets) have on one side. Folding is the inverse of expanding, so both sides print the same text although all their addresses and ids
+// differ.
 //
 // The package does not find out these values; package execute does.
 package names
@@ -30,7 +31,7 @@ type Table struct {
 	folds    *folds                  // nil after a change
 }
 
-// Identity is how the other actors know an actor.
+// Identity is the id and the addresses by which other nodes and puppets know a node or puppet.
 type Identity struct {
 	ID   string // 40 characters; empty until known
 	Addr netip.AddrPort
@@ -90,7 +91,7 @@ func (n *Table) Get(actor string) (Identity, bool) {
 	return id, ok
 }
 
-// Lookup returns the value of a reference, or an error if the actor or the field does not exist.
+// Lookup returns the value of a reference such as $a.id, or an error if the actor or the field does not exist.
 func (n *Table) Lookup(ref scenario.Ref) (string, error) {
 	if IsFreePort(ref) {
 		return n.freePort(ref)
@@ -123,7 +124,7 @@ func (n *Table) Lookup(ref scenario.Ref) (string, error) {
 // freePortField matches the fields of $a.freeport, $a.freeport2 and so on.
 var freePortField = lazyre.New(`^freeport[2-9]?$`)
 
-// IsFreePort reports whether a reference stands for an unused port.
+// IsFreePort reports whether a reference, such as $a.freeport, stands for an unused port.
 func IsFreePort(ref scenario.Ref) bool { return freePortField.MatchString(ref.Field) }
 
 // ReleasePorts releases the ports that references such as $a.freeport have reserved.
@@ -151,10 +152,10 @@ func (n *Table) freePort(ref scenario.Ref) (string, error) {
 	return strconv.Itoa(int(n.free[name].Client())), nil
 }
 
-// ExpandAll replaces the references in words.
+// ExpandAll replaces each reference in words, such as $a.id, with its value.
 func (n *Table) ExpandAll(words []scenario.Word) ([]string, error) { return Expand(words, n.Lookup) }
 
-// Expand replaces the references in words with what lookup returns.
+// Expand replaces the references in words, such as $a.id, with what lookup returns.
 func Expand(words []scenario.Word, lookup func(scenario.Ref) (string, error)) ([]string, error) {
 	out := make([]string, len(words))
 	for i, w := range words {
@@ -170,7 +171,7 @@ func Expand(words []scenario.Word, lookup func(scenario.Ref) (string, error)) ([
 // TaskIDLen is the length of the id of a slot migration.
 const TaskIDLen = len(noTask)
 
-// noTask is the id of a task that was never started, so that a case can ask about an unknown task.
+// noTask is the id of a slot migration (a task) that was never started, so that a case can ask about an unknown task.
 const noTask = "0000000000000000000000000000000000000000"
 
 // AddTask records a slot migration that an actor started. $a.task is the first that node a started, and $a.task2 the second.
@@ -188,7 +189,7 @@ func (n *Table) HasTask(actor, id string) bool {
 	return slices.Contains(n.tasks[actor], id)
 }
 
-// task is the value of $actor.task or $actor.taskN.
+// task returns the id of the slot migration that $actor.task or $actor.taskN stands for.
 func (n *Table) task(actor, field string) (id string, ok bool) {
 	number, isTask := strings.CutPrefix(field, "task")
 	i := 1
@@ -206,7 +207,7 @@ func (n *Table) task(actor, field string) (id string, ok bool) {
 	return noTask, isTask
 }
 
-// taskName returns the printed name of an actor's task i, counted from 0.
+// taskName returns the name under which answers show an actor's slot migration i: $a.task for 0, $a.task2 for 1, and so on.
 func taskName(actor string, i int) string {
 	if i == 0 {
 		return "$" + actor + ".task"

@@ -11,7 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// command applies to the model a command that a node has answered with +OK. The returned role is RoleNone unless the model can follow the command.
+// command applies to the model a command that a node has answered with +OK. The returned role is RoleNone unless the model can tell what the
+// command does to the topology.
 func (m *model) command(node string, words []scenario.Word) (role Role, meets string) {
 	if len(words) < 2 || !strings.EqualFold(words[0].String(), "CLUSTER") || m.current.Node(node) == nil {
 		return RoleNone, ""
@@ -35,7 +36,7 @@ func (m *model) command(node string, words []scenario.Word) (role Role, meets st
 		followed = followed && foreign.Empty()
 		self.Slots = self.Slots.Minus(&slots)
 		for s := range self.Migrating {
-			followed = followed && !slots.Has(s) // Redis keeps the mark, which no topology can express
+			followed = followed && !slots.Has(s) // Redis still marks a deleted slot as migrating, which no topology can express
 		}
 	case "SET-CONFIG-EPOCH":
 		epoch, err := strconv.ParseUint(strings.Join(args, " "), 10, 32)
@@ -130,7 +131,8 @@ func with(open map[uint16]string, s uint16, peer string) map[uint16]string {
 	return open
 }
 
-// meet joins a node with the actor whose address is given. puppet is that actor, if it is a puppet that was not known yet.
+// meet applies CLUSTER MEET to the model: it joins a node with the node or puppet whose address is in args. The result puppet is the name of that
+// peer, if it is a puppet that was not known yet.
 func (m *model) meet(node string, args []string) (puppet string, followed bool) {
 	if len(args) < 2 || !strings.HasPrefix(args[1], "$") {
 		if strings.Contains(strings.Join(args, " "), "$") {

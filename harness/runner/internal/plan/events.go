@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Event is something that happens to a formed cluster, such as the death of a node. Redis's nodes deal with an event themselves. Other servers leave
-// that to their topology hook.
+// Event is something that happens to a formed cluster, such as the death of a node. Redis's nodes deal with an event themselves. Other servers
+// leave that to their topology hook, the user's command that gives nodes a topology.
 type Event int
 
 // These are the events.
@@ -26,8 +26,8 @@ const (
 // shownByDetection matches the replies that only occur if nodes detect each other's failures.
 var shownByDetection = lazyre.New(`disconnected|CLUSTERDOWN|cluster_state:fail|` + shownByPuppets.String())
 
-// followEvents finds the events of a case. It reports true if the case has events, and a hook can also take the place of each of the operator's
-// commands.
+// followEvents marks the steps at which a node dies, returns or is promoted. It reports true if the case has such events, and the topology hook can
+// also replace each of the case's administrative commands.
 func (p *Plan) followEvents() bool {
 	var current topology.Topology // nil before the first event
 	dead, preparing := map[string]bool{}, false
@@ -51,7 +51,7 @@ func (p *Plan) followEvents() bool {
 			current = step.Before.Clone()
 		}
 		dead[node] = event == EventDeath
-		if event == EventDeath || restartsUnaided(st) { // the hook is not called
+		if event == EventDeath || restartsUnaided(st) { // the topology hook is not called for these events
 			continue
 		}
 		if event == EventPromotion && !promote(current, node) {

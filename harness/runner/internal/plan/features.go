@@ -12,7 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// conditionalOnFeature reports whether a step runs only where the target has, or lacks, a feature.
+// conditionalOnFeature reports whether a step runs only where the target has, or lacks, a feature, because the step has a condition that names
+// the feature.
 func conditionalOnFeature(st *scenario.Step) bool {
 	return slices.ContainsFunc(st.Conds, func(c scenario.Cond) bool {
 		_, err := feature.Parse(c.Name)
@@ -20,8 +21,8 @@ func conditionalOnFeature(st *scenario.Step) bool {
 	})
 }
 
-// stepFeatures returns the features that a step always needs, and the features that it needs only if it runs as written, that is, if no builder
-// replaces it.
+// stepFeatures returns the features that a step always needs, and the features that it needs only if it runs as written, that is, if the case's
+// topology is not built in another way, such as by the topology hook.
 func stepFeatures(st *verb.Reading) (needs, asWritten feature.Set) {
 	switch op := st.Op.(type) {
 	case *verb.StartNode:
@@ -38,7 +39,7 @@ func stepFeatures(st *verb.Reading) (needs, asWritten feature.Set) {
 	case *verb.Traffic, *verb.Dataset:
 		return feature.Data, 0
 	case *verb.Partition:
-		return feature.Bus, 0 // the relay reads the packets
+		return feature.Bus, 0 // the relay that cuts or delays links parses the bus packets
 	case *verb.Restart:
 		if op.Other {
 			return feature.Bus | feature.NodesConf, 0
@@ -83,7 +84,7 @@ func nodeFeatures(op *verb.StartNode) (needs, asWritten feature.Set) {
 	return needs, asWritten
 }
 
-// IsTuning reports whether a directive only tunes a server, and so may be left out without changing what a case is about.
+// IsTuning reports whether a redis.conf directive only tunes a server, and so may be left out without changing what a case is about.
 func IsTuning(name, value string) bool {
 	if name == "save" {
 		return value == "" || value == `""`
@@ -91,7 +92,8 @@ func IsTuning(name, value string) bool {
 	return slices.ContainsFunc(feature.Tuning, func(d [2]string) bool { return d[0] == name })
 }
 
-// NoFailover is the one tuning directive that a node shows in its state, as the flag nofailover.
+// NoFailover is the name of a redis.conf directive. Of those that only tune a server, it is the only one that shows in a node's state, as the
+// flag nofailover.
 const NoFailover = "cluster-replica-no-failover"
 
 // startsWithNoFailover reports whether a step starts a node with [NoFailover].

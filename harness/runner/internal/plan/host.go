@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
-// MissingAddress describes an address that a case names among its needs or binds a node to, and that the host lacks. It returns "" if there
-// is none.
+// MissingAddress describes an address that the host lacks, and that a case lists under "needs" in its header or binds a node to. It returns
+// "" if there is none.
 func MissingAddress(c *verb.Case) string { return missingAddress(c, hostHas) }
 
 func missingAddress(c *verb.Case, has func(netip.Addr) bool) string {

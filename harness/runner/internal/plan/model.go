@@ -17,11 +17,11 @@ import (
 
 // model follows the topology that the steps of a case declare, without running them.
 type model struct {
-	// current holds the nodes of the case and the puppets that they know. A change replaces the whole value, so that the plans of earlier steps keep
-	// their topologies.
+	// current is the topology so far: the nodes of the case and the puppets that they know. A change replaces the whole value, so that the plans of
+	// earlier steps keep their topologies.
 	current topology.Topology
 	peers   map[string]*announcement
-	// ids maps the ids that the case spells out to the actors that have them.
+	// ids maps each node id that the case writes literally, instead of as $a.id, to the node or puppet that has it.
 	ids map[string]string
 	// apart holds the nodes of the case that have not met the others.
 	apart map[string]bool
@@ -45,8 +45,8 @@ type announcement struct {
 	epoch    uint64
 	hostname string
 	replica  bool
-	master   string // as replicaof= spells it
-	answers  bool   // auto=pong
+	master   string // the value of replicaof=, as written
+	answers  bool   // the puppet answers PING and MEET by itself (auto=pong)
 }
 
 func newModel() *model {
@@ -56,7 +56,8 @@ func newModel() *model {
 // needsExact notes that the case can only be set up as it is written.
 func (m *model) needsExact(why string) { m.whyExact = cmp.Or(m.whyExact, why) }
 
-// follow applies one step. meets is the puppet that the step introduces to a node.
+// follow applies one step to the model, and returns what the step has to do with the topology. meets is the puppet that the step introduces to a
+// node.
 func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 	m.formed[st] = len(m.apart) == 0
 	m.hasReplica = m.hasReplica || slices.ContainsFunc(m.current, func(n topology.Node) bool { return n.Master != "" })
@@ -160,7 +161,8 @@ func readinessQuery(st *verb.Reading) client.Missing {
 	return 0
 }
 
-// checkIDs notes that the case needs its exact set-up if a step spells out the id of an actor, because a real node would have another id.
+// checkIDs notes that the case must be set up as written if a step has the literal id of a node or puppet, because a real node in its place would
+// have another id.
 func (m *model) checkIDs(st *verb.Reading) {
 	for id := range m.ids {
 		if strings.Contains(st.Step.Text(), id) {
@@ -178,7 +180,7 @@ func (m *model) actor(id string) string {
 }
 
 // announce applies the fields that a puppet announces. The model always follows slots, epochs and the host name. Any other field must be listed in
-// also, or else the case needs its exact set-up.
+// also, or else real nodes cannot replace the case's puppets.
 func (m *model) announce(name string, fields []scenario.Word, also ...string) {
 	a := m.peers[name]
 	for _, f := range fields {
@@ -209,8 +211,8 @@ func (m *model) announce(name string, fields []scenario.Word, also ...string) {
 	}
 }
 
-// claim gives a puppet the slots and the host name that it announces. If a node would ignore the claim, that must be the point of the case, which
-// then needs its exact set-up.
+// claim gives a puppet the slots and the host name that it announces. If a node would ignore the claim, that must be the point of the case, so real
+// nodes cannot replace its puppets.
 func (m *model) claim(name string) Role {
 	a := m.peers[name]
 	if m.current.Node(name) == nil {
@@ -308,7 +310,7 @@ func (m *model) startNode(op *verb.StartNode) {
 			m.ids[l.ID] = op.Name
 		}
 		if shard := l.Aux("shard-id"); shard != "" && !strings.HasPrefix(shard, "$") && m.ids[shard] == "" {
-			m.ids[shard] = "" // no actor, but a real node has another shard id too
+			m.ids[shard] = "" // the id names no actor, but a real node would have another shard id
 		}
 	}
 	for _, l := range lines {
@@ -323,7 +325,7 @@ func (m *model) startNode(op *verb.StartNode) {
 	}
 	for _, l := range lines {
 		if name := m.actor(l.ID); m.peers[name] != nil && m.peers[name].answers {
-			m.claim(name) // its first PONG
+			m.claim(name) // the puppet makes its claims in its first PONG
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Capabilities returns what a case requires of a driver: the capabilities in its header and those that its steps imply.
+// Capabilities returns what a case requires of a driver, which starts the servers: the capabilities in its header and those that its steps imply.
 func Capabilities(c *verb.Case) (oracle.Capabilities, error) {
 	if c.Declared.Err != nil {
 		return 0, c.Declared.Err
@@ -50,7 +50,7 @@ func stepCapabilities(st *verb.Reading) (needs oracle.Capabilities) {
 			needs = oracle.CapDebug
 		}
 	case *verb.Inject:
-		if needs = oracle.CapFresh; op.Show == packetmatrix.Conf { // a reset keeps the secret and the forgotten nodes
+		if needs = oracle.CapFresh; op.Show == packetmatrix.Conf { // CLUSTER RESET would not clear the secret or the list of forgotten nodes
 			needs |= oracle.CapFiles
 		}
 	case *verb.Partition:

@@ -21,15 +21,15 @@ import (
 // A case declares its topology with puppets, nodes.conf lines and CLUSTER commands. If the point of the case is visible to clients, those steps are
 // only a means to it, and a server that lacks Redis's bus, nodes.conf or the commands can be given the same topology in another way.
 type Plan struct {
-	// Needs are the features without which the case cannot run. asWritten are the features that the case also needs unless its topology is built in
-	// another way.
+	// Needs are the features without which the case cannot run. asWritten are the further features that its own set-up steps need. The case does
+	// without those if its topology is built in another way.
 	Needs, asWritten feature.Set
 	// Portable is set if real nodes can take the place of the puppets, and CLUSTER commands can take the place of nodes.conf.
 	Portable bool
-	// hookable is set if a hook can also take the place of the CLUSTER commands.
+	// hookable is set if the user's topology hook can also take the place of the CLUSTER commands.
 	hookable bool
-	// HasEvents is set if nodes die, return or are promoted, in a way that a hook can follow. It is not set for a case about replication, whose point
-	// is how the server itself handles such events.
+	// HasEvents is set if nodes die, return or are promoted, in a way that the user's topology hook can reproduce. It is not set for a case about
+	// replication, whose point is how the server itself handles such events.
 	HasEvents bool
 	// oneFullNode is set if the only topology that the case uses is a single master with every slot.
 	oneFullNode bool
@@ -37,7 +37,7 @@ type Plan struct {
 	seesEmptyNode bool
 	// AnyTopology is set if any topology will do: the case has one node, never gives that node a topology, and never looks at the topology.
 	AnyTopology bool
-	// NoFailover is set if the case starts a node with the directive [NoFailover].
+	// NoFailover is set if the case starts a node with cluster-replica-no-failover yes.
 	NoFailover bool
 	peers      bool
 	// several is set if the topology ever has more than one member.
@@ -71,11 +71,13 @@ type Step struct {
 	Before, After topology.Topology
 	// Meets is the puppet that the step introduces to a node.
 	Meets string
-	// Asks is the command with which a step of RoleReady waits. The wait is skipped on a server that lacks the command.
+	// Asks is the command that a step polls with to wait for the cluster to be formed (RoleReady). The wait is skipped on a server that lacks the
+	// command.
 	Asks client.Missing
-	// More is set if the next step is set-up that changes the topology again.
+	// More is set if this step and the next are both set-up, and the next one changes the topology again.
 	More bool
-	// Event is what a step of RoleNone means under [WithHook].
+	// Event is the death, return or promotion of a node that the step stands for if the user's hook builds the topology ([WithHook]). It is only
+	// for steps of RoleNone.
 	Event Event
 	// Timer is the line of an earlier command whose timeout, pause or expiry time may still be running, or zero.
 	Timer int
@@ -96,7 +98,8 @@ func (p *Plan) Login() []string { return p.c.Header.Login }
 // Of returns the plan for a step of the case.
 func (p *Plan) Of(st *verb.Reading) *Step { return p.steps[st] }
 
-// NewForAnySetUp is [New] for sides that are set up alike, so that a snapshot after the last step needs nothing.
+// NewForAnySetUp is [New] for two sides whose topologies are built in the same way. A snapshot as the last step then needs no features, because the
+// sides are comparable however they were set up.
 func NewForAnySetUp(c *verb.Case) *Plan {
 	last := len(c.Steps) - 1
 	if last < 0 || !verb.Has[*verb.FullSnapshot](c.Steps[last]) {
@@ -121,7 +124,7 @@ func New(c *verb.Case) *Plan {
 	}
 	for _, st := range steps {
 		p.steps[st] = &Step{}
-		ofMatrix := verb.Has[*verb.Columns](st) || verb.Has[*verb.Row](st) // even if skipped, it needs only the topology so far
+		ofMatrix := verb.Has[*verb.Columns](st) || verb.Has[*verb.Row](st) // a sheet's step counts even if a condition skips it
 		if st.Op == nil || conditionalOnFeature(st.Step) && !ofMatrix {
 			continue
 		}
@@ -136,7 +139,7 @@ func New(c *verb.Case) *Plan {
 		}
 		p.several = p.several || len(step.After) > 1
 		if step.Role == RoleAdmin && step.Meets == "" && sends(st, "CLUSTER MEET") {
-			p.asWritten |= feature.Meet // of two real nodes
+			p.asWritten |= feature.Meet // a CLUSTER MEET between two real nodes
 		}
 		if asWritten.Has(feature.Admin) && step.Role != RoleAdmin {
 			m.adminOnly = true
@@ -146,7 +149,7 @@ func New(c *verb.Case) *Plan {
 		p.Needs |= feature.RedisConf
 	}
 	if ForValkey(c.Case) {
-		p.Needs &^= feature.AtomicMigration // its SYNCSLOTS belongs to MIGRATESLOTS
+		p.Needs &^= feature.AtomicMigration // Valkey's CLUSTER SYNCSLOTS is part of its own MIGRATESLOTS
 	}
 	p.markSetup()
 	p.markTimers()
@@ -188,7 +191,8 @@ func showsTopology(st *verb.Reading) bool {
 		slices.ContainsFunc(st.Step.Expect, func(line string) bool { return strings.Contains(line, "CLUSTERDOWN") })
 }
 
-// shownByPuppets matches the replies that only puppets bring about: a peer that is silent, and a master that sends no data.
+// shownByPuppets matches the replies that show a silent peer or a master that sends no data. Puppets cause such replies, and healthy real nodes in
+// their place would not.
 var shownByPuppets = lazyre.New(`[ ,](fail\??|handshake|noaddr)[ ,]|_p?fail:[1-9]|master_link_status:down|MASTERDOWN|"(connect|connecting|loading|fail)"`)
 
 // dependsOnPuppets reports whether a step would be answered differently if real nodes took the place of the puppets. A case that depends
@@ -255,7 +259,8 @@ const (
 	AsStarted                  // the server's only topology is the one that the case wants
 )
 
-// Choose returns the method that a target supports, and the missing features that keep the target from running the case.
+// Choose returns a way to build the case's topology that the target t supports, and the missing features that keep the target from running the
+// case.
 func (p *Plan) Choose(t feature.Server, hook, canStartPeers bool) (Method, feature.Set) {
 	missing, written := p.Needs&t.Lacks, p.asWritten&t.Lacks
 	noAdmin := t.Lacks.Has(feature.Admin)
@@ -276,7 +281,7 @@ func (p *Plan) Choose(t feature.Server, hook, canStartPeers bool) (Method, featu
 	case t.StartsFull && p.hookable && p.oneFullNode && !p.peers:
 		return AsStarted, missing
 	case buildable:
-		return AsWritten, missing | feature.Admin // this feature alone would suffice
+		return AsWritten, missing | feature.Admin // with the CLUSTER commands alone, the case could run
 	default:
 		return AsWritten, missing | written
 	}

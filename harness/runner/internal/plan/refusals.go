@@ -10,8 +10,8 @@ import (
 
 var locksClientsOut = lazyre.New(`(?i)requirepass|\bACL|\buser\b|protected-mode`)
 
-// refusals has the codes of the errors with which a server refuses even PING (server.c:processCommand). Each code has a pattern for the steps that
-// can put a server into that state.
+// refusals maps the codes of the errors with which a server refuses even PING (server.c:processCommand) to a pattern for the steps that can put a
+// server into that state. For example, a step with requirepass explains NOAUTH.
 var refusals = map[string]*lazyre.Regexp{
 	"NOAUTH":     locksClientsOut,
 	"NOPERM":     locksClientsOut,

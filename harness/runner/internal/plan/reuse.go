@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Reusable reports whether a case has one node, and is unlikely to read or leave anything that outlives a reset. A wrong guess costs a
-// second run, not a wrong verdict.
+// Reusable reports whether a case can run on a server that earlier cases have used: it has one node, and is unlikely to read or leave any state
+// that outlives a reset of that server. A wrong guess costs a second run, not a wrong verdict.
 func Reusable(c *verb.Case, t *Traits) bool {
 	needs, err := Capabilities(c)
 	declared := len(c.Header.Needs) > 1 || len(c.Header.Needs) == 1 && !verb.NeedsTLS(c.Case)
@@ -20,7 +20,8 @@ func Reusable(c *verb.Case, t *Traits) bool {
 	return !slices.ContainsFunc(c.Steps, outlivesReset)
 }
 
-// keptByReset lists the commands, subcommands and parts of directives' names that concern state which CLUSTER RESET does not clear.
+// keptByReset lists the commands, subcommands and words in the names of redis.conf directives that concern state which CLUSTER RESET does not
+// clear.
 var keptByReset = []string{
 	"SYNC", "PSYNC", "REPLCONF", "MIGRATION", "SYNCSLOTS", // replication offsets
 	"FUNCTION", "SCRIPT", "EVALSHA", "ACL", "PAUSE", "APPENDONLY", "BGSAVE", "BGREWRITEAOF", "SHUTDOWN",
@@ -36,7 +37,7 @@ func outlivesReset(st *verb.Reading) bool {
 		}
 	case *verb.Columns, *verb.Preload: // they load scripts, and set directives or users
 		return true
-	case *verb.Inject: // it leaves a secret and forgotten nodes
+	case *verb.Inject: // it leaves a secret and a list of forgotten nodes in the server
 		return true
 	case *verb.StartPuppet:
 		if hasExtensions(op.Fields, nil) {
@@ -49,7 +50,7 @@ func outlivesReset(st *verb.Reading) bool {
 	case *verb.Reply:
 		return hasExtensions(op.Fields, op.Lines)
 	}
-	return usesFreePort(st) || // the harness finds a server by its port
+	return usesFreePort(st) || // the case may change the port, by which the harness finds the server
 		meetsItself(st) || sends(st, "INFO", "CLIENT LIST", "CLIENT KILL") || mentions(st, keptByReset...)
 }
 

@@ -5,11 +5,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
-// topic is what a case declares about itself by naming a scenario in its header.
+// topic is what follows for a case from the scenario, such as E010, that its header names. Package contract lists the scenarios.
 type topic struct {
 	// forClients is set if clients can see the point of the case. If it is false, the scenario is about packets, files and timers.
 	forClients bool
-	// aboutAdmin is set if a CLUSTER command that changes the topology is the point, unless that command comes before the cluster is formed.
+	// aboutAdmin is set if the CLUSTER commands that change the topology are what the case tests, and not only its set-up. Commands before
+	// the cluster is formed are set-up either way.
 	aboutAdmin bool
 	// needs are the features that the case needs although no step names them.
 	needs feature.Set

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// SetUp is something that a case sets up before it can compare anything: its topology, or a node with certain directives.
+// SetUp is something that a case sets up before it can compare anything: its topology, or a node with certain redis.conf directives.
 type SetUp struct {
 	// Kind is equal for set-ups that are so alike that a server which manages one of them can be expected to manage the others.
 	Kind string
@@ -21,13 +21,13 @@ type SetUp struct {
 	Until int
 }
 
-// SetUps returns what the case sets up with a method.
+// SetUps returns what the case sets up if its topology is built with the given method.
 func (p *Plan) SetUps(method Method) (out []SetUp) {
 	whole, traits, builds := SetUp{}, map[string]bool{}, 0
 	for _, st := range p.c.Steps {
 		step := p.steps[st]
 		if method == AsWritten && !step.Setup {
-			break // a later step may rest on those before it
+			break // a set-up step after this one may depend on the ordinary steps before it
 		}
 		if step.Role == RoleNone {
 			continue
@@ -36,7 +36,7 @@ func (p *Plan) SetUps(method Method) (out []SetUp) {
 		whole.Cost++
 		if names := ownDirectives(st); names != nil {
 			out = append(out, SetUp{Kind: "directives " + strings.Join(names, " "), Cost: whole.Cost, Until: st.Step.Line})
-			whole.Cost += len(p.c.Steps) // the topology could fail because of these directives
+			whole.Cost += len(p.c.Steps) // rank it last, because these directives could make the topology fail
 		}
 		if step.Setup && (step.Role == RoleReady || step.Role == RoleAdmin && method != WithHook) {
 			traits[stepTrait(st)] = true
@@ -56,7 +56,7 @@ func (p *Plan) SetUps(method Method) (out []SetUp) {
 	return append(out, whole)
 }
 
-// ownDirectives returns the names of the directives that a step starts a node with and that cannot be left out.
+// ownDirectives returns the names of the redis.conf directives that a step starts a node with, except for those that only tune a server.
 func ownDirectives(st *verb.Reading) (names []string) {
 	if op, ok := st.Op.(*verb.StartNode); ok {
 		for _, d := range op.Directives {
@@ -69,12 +69,13 @@ func ownDirectives(st *verb.Reading) (names []string) {
 	return slices.Compact(names)
 }
 
-// stepTrait names a step of the set-up: its command, and whether it waits for a cluster that is down.
+// stepTrait describes a set-up step for [SetUp].Kind: its command, and whether it waits for a cluster that is down.
 func stepTrait(st *verb.Reading) string {
 	return fmt.Sprint(verb.Label(st), slices.Contains(st.Step.Expect, "cluster_state:fail"))
 }
 
-// topologyTrait names what is special about a topology. rebuilt is set if the nodes had another topology before.
+// topologyTrait describes a topology for [SetUp].Kind: whether it has several nodes, all slots, replicas, open slots and host names.
+// rebuilt is set if the nodes had another topology before.
 func topologyTrait(t topology.Topology, rebuilt bool) string {
 	var served slot.Set
 	var replica, open, named bool

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// viewOf returns the view that a step looks at, or "".
+// viewOf returns the view of a node's state that a step reads, such as "nodes" for "snapshot a nodes", or "".
 func viewOf(st *verb.Reading) verb.View {
 	if q := verb.QuestionOf(st.Op); q != nil {
 		return q.View
@@ -18,7 +18,7 @@ func viewOf(st *verb.Reading) verb.View {
 	return ""
 }
 
-// views reports whether a step looks at one of these views.
+// views reports whether a step reads one of these views of a node's state.
 func views(st *verb.Reading, wanted ...verb.View) bool { return slices.Contains(wanted, viewOf(st)) }
 
 // sends reports whether a step sends one of these commands to a node. A name is as [verb.CommandName] gives it, or that of a container
@@ -43,7 +43,7 @@ func hasTerm(argument string, terms []string) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(strings.ToUpper(argument), separates), func(term string) bool { return slices.Contains(terms, term) })
 }
 
-// configured returns the directives that a step starts a node with or gives to CONFIG SET.
+// configured returns the redis.conf directives that a step starts a node with or gives to CONFIG SET.
 func configured(st *verb.Reading) (directives []verb.Directive) {
 	if op, starts := st.Op.(*verb.StartNode); starts {
 		return op.Directives
@@ -59,7 +59,7 @@ func configured(st *verb.Reading) (directives []verb.Directive) {
 	return directives
 }
 
-// usesFreePort reports whether a step names a free port.
+// usesFreePort reports whether a step refers to an unused port, as with $a.freeport.
 func usesFreePort(st *verb.Reading) bool {
 	return slices.ContainsFunc(st.Step.Words, func(w scenario.Word) bool {
 		return slices.ContainsFunc(w.Parts, func(p scenario.Part) bool { return names.IsFreePort(p.Ref) })

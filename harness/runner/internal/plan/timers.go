@@ -9,11 +9,12 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 )
 
-// shortTimer is a time so short that, on a busy machine, no case can count on finishing its next steps within it. So if a timer has less time left, a
-// wait step must be waiting for that timer's end.
+// shortTimer is a time so short that, on a busy machine, no case can count on finishing its next steps within it. So if a timeout or an expiry has
+// less than this left at a wait step, the step is taken to wait for its end.
 const shortTimer = time.Second
 
-// markTimers sets [Step.Timer]. A timer that outlasts the case's deadline does not count, because no step sees its end.
+// markTimers sets [Step.Timer] for each step during which a timeout, pause or expiry of an earlier command may still be running. A timer that
+// outlasts the case's deadline does not count, because no step sees its end.
 func (p *Plan) markTimers() {
 	var line int
 	var left time.Duration // what is left of the timer that ends last
@@ -33,7 +34,7 @@ func (p *Plan) markTimers() {
 	}
 }
 
-// letsPass returns the time that a step lets pass on purpose.
+// letsPass returns the time that a step spends on purpose: the duration of a hold, or the timeout of a recv that expects nothing.
 func letsPass(st *verb.Reading) time.Duration {
 	switch op := st.Op.(type) {
 	case *verb.Wait:

@@ -17,7 +17,8 @@ type Traits struct {
 	Members int
 	// Mixed is set if a node of the target side ever runs the oracle's server.
 	Mixed bool
-	// Relayed holds the nodes that a step cuts, heals or delays, and Replaced those that another server will replace.
+	// Relayed holds the nodes whose bus links a step cuts, heals or delays through a relay. Replaced holds the nodes that "restart make=other"
+	// replaces with another server.
 	Relayed, Replaced map[string]bool
 	// ExitsAfter maps each step that comes right before an "exits" step to the node that may already end during it.
 	ExitsAfter map[*verb.Reading]string
@@ -31,7 +32,7 @@ type Traits struct {
 	PollsKeys bool
 	// RestrictsUser is set if a step changes the default user, whose commands the harness uses for its own queries.
 	RestrictsUser bool
-	// NativeConf is set if each server gets a nodes.conf in the form that it writes.
+	// NativeConf is set by the header "conf: native". It adds shard ids to the case's nodes.conf files for a server that writes them itself.
 	NativeConf bool
 
 	timeouts []time.Duration // every cluster-node-timeout that the case sets

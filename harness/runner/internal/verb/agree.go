@@ -2,7 +2,7 @@ package verb
 
 import "time"
 
-// Agree is the op of agree.
+// Agree is a parsed "agree" step, which polls several nodes until all give the expected answer.
 type Agree struct {
 	Nodes  []string // empty means all running nodes
 	Within time.Duration
@@ -11,7 +11,7 @@ type Agree struct {
 
 func (*Agree) isOp() {}
 
-// AgreeName is the name of the verb.
+// AgreeName is the keyword of an [Agree] step.
 const AgreeName = "agree"
 
 var verbAgree = &Verb{

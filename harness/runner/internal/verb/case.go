@@ -12,7 +12,7 @@ type Case struct {
 	*scenario.Case
 	// Steps are the steps of all sections. In their expected blocks, whatever is specific to the build that they were recorded from is masked.
 	Steps []*Reading
-	// Declared is what the header lists under needs.
+	// Declared is what the case's header lists under "needs".
 	Declared Declared
 }
 
@@ -30,7 +30,7 @@ func Parse(c *scenario.Case) *Case {
 	return &Case{Case: c, Steps: steps, Declared: declared(c.Header.Needs)}
 }
 
-// answerKind returns the kind of an op's answer, as far as [mask.Expected] needs it.
+// answerKind returns what a step's answer is, such as "start" or a command's name. [mask.Expected] chooses its masks by that kind.
 func answerKind(op Op) string {
 	if _, starts := op.(*StartNode); starts {
 		return "start"
@@ -51,13 +51,13 @@ const (
 // Is reports whether an answer is this one line.
 func Is(answer []string, line string) bool { return len(answer) == 1 && answer[0] == line }
 
-// Has reports whether the op of a step has the type T.
+// Has reports whether a step is of the kind T, as in Has[*Kill](st).
 func Has[T Op](st *Reading) bool {
 	_, is := st.Op.(T)
 	return is
 }
 
-// Commands returns the commands that an op sends to a node as a client.
+// Commands returns the client commands that a parsed step sends to a node.
 func Commands(op Op) [][]scenario.Word {
 	switch op := op.(type) {
 	case *Command:
@@ -71,7 +71,8 @@ func Commands(op Op) [][]scenario.Word {
 	return nil
 }
 
-// QuestionOf returns what an op asks a node and reads the answer to: a command with the fields to keep, or a view. It is nil for other ops.
+// QuestionOf returns the query that a parsed step sends to a node and reads the answer to: a command with the fields to keep, or a view of the
+// node's state. It is nil for other steps.
 func QuestionOf(op Op) *Question {
 	switch op := op.(type) {
 	case *Command:

@@ -56,7 +56,8 @@ func Check(c *scenario.Case) error {
 	return errors.Join(errs...)
 }
 
-// check validates a parsed step. started holds the actors started so far, and relayed those behind a relay.
+// check validates a parsed step. started holds the nodes and puppets started so far, and relayed the nodes whose bus links the case cuts
+// or delays.
 func (r *dryRun) check(st *Reading, started, relayed map[string]bool) error {
 	if _, err := r.names.ExpandAll(st.Step.Words); err != nil {
 		return err

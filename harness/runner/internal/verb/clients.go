@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/names"
 )
 
-// Listen is the op of listen.
+// Listen is a parsed "listen" step, which opens a puppet's client port.
 type Listen struct{}
 
 func (*Listen) isOp() {}
@@ -21,7 +21,7 @@ var verbListen = &Verb{
 	fixed: -1,
 }
 
-// Accept is the op of accept.
+// Accept is a parsed "accept" step, which waits for a node to connect to a puppet's client port.
 type Accept struct{ Within time.Duration }
 
 func (*Accept) isOp() {}
@@ -37,7 +37,7 @@ var verbAccept = &Verb{
 	fixed: 2,
 }
 
-// ClientRecv is the op of recv on a connection to a puppet's client port.
+// ClientRecv is a parsed "recv" step that reads a node's commands from a connection to a puppet's client port.
 type ClientRecv struct {
 	Count  int
 	Within time.Duration
@@ -58,7 +58,7 @@ var verbClientRecv = &Verb{
 	fixed: 2,
 }
 
-// ClientSend is the op of send on a connection to a puppet's client port.
+// ClientSend is a parsed "send" step that sends commands to a node over a connection to a puppet's client port.
 type ClientSend struct{ Send }
 
 var verbClientSend = &Verb{
@@ -71,7 +71,7 @@ var verbClientSend = &Verb{
 
 func (*ClientSend) describe() string { return verbClientSend.Name }
 
-// ClientAnswer is the op of answer.
+// ClientAnswer is a parsed "answer" step, which sends a node one reply, such as +OK, from a puppet's client port.
 type ClientAnswer struct{ Text word }
 
 func (*ClientAnswer) isOp() {}
@@ -106,7 +106,7 @@ func (op *ClientAnswer) Line(n *names.Table) (string, error) {
 	return text, err
 }
 
-// ClientClose is the op of close on a connection to a puppet's client port.
+// ClientClose is a parsed "close" step that closes a connection to a puppet's client port.
 type ClientClose struct{ Reset bool }
 
 func (*ClientClose) isOp() {}

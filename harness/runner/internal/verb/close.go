@@ -1,6 +1,6 @@
 package verb
 
-// reset reads the option how= of the verbs that close a connection.
+// reset reports whether a step that closes a connection has the option how=reset, which asks for a TCP reset.
 func (r *reader) reset() bool {
 	how, given := r.text("how")
 	if given && how != "reset" {
@@ -9,7 +9,7 @@ func (r *reader) reset() bool {
 	return given
 }
 
-// CloseConn is the op of close on a node.
+// CloseConn is a parsed "close" step that closes a client's connection to a node.
 type CloseConn struct{ Reset bool }
 
 func (*CloseConn) isOp() {}
@@ -25,7 +25,7 @@ var verbCloseConn = &Verb{
 	},
 }
 
-// CloseLink is the op of close on a puppet.
+// CloseLink is a parsed "close" step that closes one of a puppet's bus links.
 type CloseLink struct {
 	Link  word
 	Reset bool

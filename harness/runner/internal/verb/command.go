@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// Command is the op that sends a command to a node and reads the reply.
+// Command is a parsed step that sends a command to a node and reads the reply.
 type Command struct {
 	Words  []word
 	Fields []string // the fields of the reply to keep; nil keeps all
@@ -62,7 +62,7 @@ func CommandKind(args []string) string {
 	return kind
 }
 
-// Send is the op of send on a node: commands whose replies are not read.
+// Send is a parsed "send" step that sends commands to a node without reading their replies.
 type Send struct{ Commands [][]word }
 
 func (*Send) isOp() {}
@@ -82,7 +82,7 @@ func (op *Send) allowed(r *dryRun, _ string, g loopback.Guard) error {
 	return r.command(g, op.Commands...)
 }
 
-// Recv is the op of recv on a node.
+// Recv is a parsed "recv" step that reads replies or push messages from a node.
 type Recv struct {
 	Count  int
 	Within time.Duration

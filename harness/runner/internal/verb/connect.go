@@ -7,13 +7,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 )
 
-// TLSOption is the option tls= of the verbs that open connections. The zero value leaves them the transport of the case.
+// TLSOption is the option tls= of the verbs that open connections. The zero value stands for no option: the connection
+// then uses TLS or plain text like the rest of the case.
 type TLSOption struct {
 	given bool
 	tls   *transport.TLS
 }
 
-// tlsOption reads the option, which [reader.options] has taken out.
+// tlsOption parses the option tls=. [reader.options] must have been called with that key.
 func (r *reader) tlsOption() (o TLSOption) {
 	var mode string
 	if mode, o.given = r.text("tls"); o.given {
@@ -33,7 +34,8 @@ func (o TLSOption) Apply(ctx context.Context) context.Context {
 	return transport.With(ctx, o.tls)
 }
 
-// Connect is the op of connect.
+// Connect is a parsed "connect" step, which opens a client's connection to another port of a node, or with other TLS
+// settings.
 type Connect struct {
 	Port word // empty for the node's own
 	TLS  TLSOption
@@ -49,7 +51,8 @@ var verbConnect = &Verb{
 	read: func(r *reader) Op {
 		r.options("port", "tls")
 		r.end()
-		// A number could be the port of any program on this machine.
+		// The port must be a reference such as $a.freeport, because a number could be the port of any program on this
+		// machine.
 		if port, given := r.opts["port"]; given && (len(port.Parts) != 1 || !strings.Contains(port.Parts[0].Ref.Field, "port")) {
 			r.fail("port=%s: want a port of the case, such as $a.freeport", port)
 		}

@@ -7,10 +7,12 @@ import (
 	"github.com/slotdiff/slotdiff/harness/relay"
 )
 
-// AnnounceBusPort is the directive that points a node's peers at its relay.
+// AnnounceBusPort is the redis.conf directive that makes a node's peers connect to its relay, the proxy that cuts or
+// delays its bus links.
 const AnnounceBusPort = "cluster-announce-bus-port"
 
-// Relayed returns the nodes that a case cuts, heals or delays in any step.
+// Relayed returns the nodes that need a relay (a proxy) in front of their bus port: those whose links a case cuts,
+// heals or delays in any step.
 func Relayed(steps []*Reading) map[string]bool {
 	out := map[string]bool{}
 	for _, st := range steps {
@@ -23,14 +25,15 @@ func Relayed(steps []*Reading) map[string]bool {
 	return out
 }
 
-// These are the names of the verbs whose op is a [Partition].
+// These are the keywords of the steps that parse to a [Partition].
 const (
 	Cut   = "cut"
 	Heal  = "heal"
 	Delay = "delay"
 )
 
-// Partition is the op of cut, heal and delay.
+// Partition is a parsed "cut", "heal" or "delay" step, which changes how bus packets travel between the node From and
+// the nodes To.
 type Partition struct {
 	From string
 	To   []string
@@ -53,7 +56,7 @@ func (r *reader) partition() *Partition {
 			r.fail("%s is not the name of a node", w)
 		case !isOption:
 			names = append(names, text)
-		case key == "by": // a case may repeat it; the last one counts
+		case key == "by": // a step may repeat by=; the last one counts
 			r.opts = map[string]word{key: value}
 			p.By = r.duration(key)
 		case text == "way=out":
@@ -72,7 +75,8 @@ func (r *reader) partition() *Partition {
 	return p
 }
 
-// Each calls do for every affected direction.
+// Each calls do for each direction that the step affects: from p.From to each node of p.To, and also back if p.Both is
+// set.
 func (p *Partition) Each(do func(from, to string) error) error {
 	for _, to := range p.To {
 		err := do(p.From, to)

@@ -2,7 +2,8 @@ package verb
 
 import "slices"
 
-// Dataset is the op of dataset. Notes is set if it remembers the node's data, and otherwise it compares them.
+// Dataset is a parsed "dataset" step. If Notes is set, the step remembers the node's data. Otherwise it compares the
+// node's data with what was remembered.
 type Dataset struct{ Notes bool }
 
 func (*Dataset) isOp() {}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Disk is the op of disk.
+// Disk is a parsed "disk" step, which makes a node's file writes fail, or work again.
 type Disk struct {
 	State DiskState
 	At    int64  // for DiskFull: the file size limit in bytes
@@ -15,7 +15,7 @@ type Disk struct {
 
 func (*Disk) isOp() {}
 
-// DiskState is what a [Disk] op makes of a node's disk.
+// DiskState is the state into which a [Disk] step puts a node's disk.
 type DiskState string
 
 // These are the states of a disk.

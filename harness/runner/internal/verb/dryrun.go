@@ -56,7 +56,8 @@ func (r *dryRun) frame(actor string, p *Packet) ([]byte, error) {
 	return p.Build(r.names, r.puppets[actor].Build)
 }
 
-// header checks the fields that a puppet announces in every packet against the guard. Invalid fields are never sent.
+// header returns an error if the fields that a puppet announces in every packet have an address that the loopback guard forbids. Invalid fields
+// pass, because they are never sent.
 func (r *dryRun) header(g loopback.Guard, actor string, fields []word) error {
 	if r.setFields(actor, fields) != nil {
 		return nil //nolint:nilerr // Check reports it
@@ -64,7 +65,8 @@ func (r *dryRun) header(g loopback.Guard, actor string, fields []word) error {
 	return g.Frame(r.puppets[actor].Header.Append(nil))
 }
 
-// command checks commands against the guard. A command that cannot be expanded is never sent.
+// command returns an error if a command has an address that the loopback guard forbids. A command whose references cannot be expanded passes,
+// because it is never sent.
 func (r *dryRun) command(g loopback.Guard, commands ...[]word) error {
 	for _, words := range commands {
 		args, _ := r.names.ExpandAll(words)

@@ -2,7 +2,7 @@ package verb
 
 import "time"
 
-// Exits is the op of exits.
+// Exits is a parsed "exits" step, which waits for a node to exit by itself.
 type Exits struct{ Within time.Duration }
 
 func (*Exits) isOp() {}

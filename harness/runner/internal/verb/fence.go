@@ -2,7 +2,7 @@ package verb
 
 import "time"
 
-// Fence is the op of fence.
+// Fence is a parsed "fence" step, which waits until a node has processed all that a puppet has sent on a link.
 type Fence struct {
 	Node   string
 	Link   word

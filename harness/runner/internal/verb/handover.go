@@ -2,7 +2,7 @@ package verb
 
 import "github.com/slotdiff/slotdiff/slot"
 
-// Handover is the op of handover.
+// Handover is a parsed "handover" step, which migrates a slot with its keys to another node.
 type Handover struct {
 	To   string
 	Slot uint16

@@ -6,7 +6,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 )
 
-// Inject is the op of inject.
+// Inject is a parsed "inject" step, in which a puppet sends a node one packet of the packet matrix. Its answer is what
+// the packet has changed.
 type Inject struct {
 	Node string
 	*packetmatrix.Packet
@@ -42,7 +43,7 @@ func (op *Inject) names() []string { return []string{op.Node} }
 func (op *Inject) allowed(_ *dryRun, _ string, g loopback.Guard) (err error) {
 	var stream loopback.Stream
 	for _, write := range op.Writes(packetmatrix.Scene{}) {
-		var forbidden error // after an endless loop, the abandoned call may still set it
+		var forbidden error // not the result err: a call that Do abandons as an endless loop may set it later
 		if fault := guard.Framing.Do(write, func() { forbidden = stream.Next(g, write) }); fault != nil {
 			return fault
 		}

@@ -5,8 +5,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// FirstForbidden finds the first step that would give a server an address that the guard forbids. It skips invalid steps, which never reach a
-// server; [Check] reports those.
+// FirstForbidden finds the first step that would give a server an address that the loopback guard forbids, such as that of another machine.
+// It skips invalid steps, which never reach a server; [Check] reports those.
 func FirstForbidden(c *Case, g loopback.Guard) (*scenario.Step, error) {
 	r := newDryRun(c.Steps)
 	for _, st := range c.Steps {

@@ -5,7 +5,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
-// Columns is the op of columns.
+// Columns is a parsed "columns" step, which names the situations, such as a migrating slot, in which the next rows of a
+// sheet send their calls.
 type Columns struct{ columns []*matrix.Column }
 
 func (*Columns) isOp() {}
@@ -38,7 +39,8 @@ var verbColumns = &Verb{
 	fixed: -1,
 }
 
-// Row is the op of row.
+// Row is a parsed "row" step of a sheet, which sends every call of one command in every column, or sets a directive to
+// its boundary values.
 type Row struct{ *matrix.Row }
 
 func (*Row) isOp() {}

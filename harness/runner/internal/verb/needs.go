@@ -7,21 +7,21 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// These needs are about where and how a run takes place, and not about its servers.
+// These are the values of the header "needs" that concern where and how a run takes place, and not its servers.
 const (
 	// needX86 is the need of a case that shows the last digits of a computation. C's long double has 80 bits only on x86, and compilers for
 	// arm64 fuse multiplications and additions.
 	needX86 = "x86"
 	// needTLS is the need of a case that is written for TLS. Its nodes have TLS in any run.
 	needTLS = "tls"
-	// needPlaintext is the need of a case that does not hold over TLS.
+	// needPlaintext is the need of a case whose answers are right only without TLS.
 	needPlaintext = "plaintext"
 )
 
-// hostAddresses are the needs that stand for an address of the loopback interface.
+// hostAddresses maps values of the header "needs" to the address that the loopback interface must then have.
 var hostAddresses = map[string]string{"ipv6": "::1", "loopback-range": "127.0.0.2"}
 
-// Declared is what the header of a case lists under needs.
+// Declared is what the header of a case lists under "needs".
 type Declared struct {
 	Capabilities oracle.Capabilities
 	Features     feature.Set
@@ -29,7 +29,7 @@ type Declared struct {
 	Addresses []string
 	// X86 is set if the case's answers hold only on an x86 processor. Plaintext is set if they hold only without TLS.
 	X86, Plaintext bool
-	// Err is about the first need that is unknown.
+	// Err reports the first unknown name in the list.
 	Err error
 }
 
@@ -54,7 +54,8 @@ func declared(needs []string) (d Declared) {
 	return d
 }
 
-// ParseNeed reads the name of a capability of drivers, of a feature of servers, or of both.
+// ParseNeed parses a name from the header "needs" or from a step's condition. It may name a capability of drivers, a feature of servers, or
+// both.
 func ParseNeed(name string) (oracle.Capabilities, feature.Set, error) {
 	capability, err := oracle.ParseCapability(name)
 	f, notFeature := feature.Parse(name)

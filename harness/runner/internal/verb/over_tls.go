@@ -18,8 +18,8 @@ func NeedsTLS(c *scenario.Case) bool { return slices.Contains(c.Header.Needs, ne
 // tlsDirectives maps the directives of the plain client port to those of the TLS port.
 var tlsDirectives = map[string]string{"port": "tls-port", "cluster-announce-port": "cluster-announce-tls-port"}
 
-// OverTLS returns a case that is about the TLS port where c is about the plain one. Text that is about the TLS port already stays as it is,
-// as in a finding that was made over TLS.
+// OverTLS returns a copy of c that uses the TLS port wherever c uses the plain port. Text that already refers to the TLS port stays as it is, as
+// in a finding that was made over TLS.
 func OverTLS(c *scenario.Case) *scenario.Case {
 	if NeedsTLS(c) || slices.Contains(c.Header.Needs, needPlaintext) {
 		return c
@@ -33,7 +33,7 @@ func OverTLS(c *scenario.Case) *scenario.Case {
 	return c
 }
 
-// wordsOverTLS returns the words of a step with the directives in node and CONFIG replaced.
+// wordsOverTLS returns the words of a step, with the port directives of a "node" step or a CONFIG command replaced by their TLS forms.
 func wordsOverTLS(st *scenario.Step) []word {
 	words := slices.Clone(st.Words)
 	inConfig := false
@@ -58,7 +58,7 @@ var (
 	portName = lazyre.New(`(^ +"|cluster-announce-)(port\b)`)
 )
 
-// linesOverTLS converts the lines of nodes.conf, CLUSTER SHARDS and CONFIG.
+// linesOverTLS rewrites lines of nodes.conf, and of the replies to CLUSTER SHARDS and CONFIG, to name the TLS port instead of the plain one.
 func linesOverTLS(lines []string) []string {
 	out := slices.Clone(lines)
 	for i, l := range out {

@@ -2,7 +2,8 @@ package verb
 
 import "strings"
 
-// Preload is the op of preload.
+// Preload is a parsed "preload" step, which gives a node the state of a server that has been in use: keys of every
+// type, a script, a function and a user.
 type Preload struct {
 	// Without has the names of the commands that are left out, in upper case.
 	Without []string

@@ -2,7 +2,7 @@ package verb
 
 import "github.com/slotdiff/slotdiff/harness/scenario"
 
-// Kill is the op of kill.
+// Kill is a parsed "kill" step, which kills a node as SIGKILL does.
 type Kill struct {
 	Node       string
 	OnlyParent bool
@@ -24,12 +24,13 @@ var verbKill = &Verb{
 	},
 }
 
-// Restart is the op of restart.
+// Restart is a parsed "restart" step, which starts a node again with its ports, configuration and files.
 type Restart struct {
 	Node string
-	// Other replaces the node with the other server of a mixed cluster.
+	// Other (make=other) replaces the node with the other server of a cluster that mixes the target and the reference.
 	Other bool
-	// Unaided leaves the node with the topology that it has saved, even if the server gets its topology from a hook.
+	// Unaided (hook=no) leaves the node with the topology that it has saved, even if the server otherwise gets its
+	// topology from the user's hook.
 	Unaided bool
 	// KeepsFiles gives the other server all files of the node, and not only nodes.conf.
 	KeepsFiles bool
@@ -40,7 +41,7 @@ func (*Restart) isOp() {}
 // makeOther is the value of make= that selects the other server.
 const makeOther = "other"
 
-// RestartName is the name of the verb.
+// RestartName is the keyword of a [Restart] step.
 const RestartName = "restart"
 
 var verbRestart = &Verb{
@@ -68,7 +69,7 @@ var verbRestart = &Verb{
 	},
 }
 
-// Pause is the op of pause.
+// Pause is a parsed "pause" step, which freezes a node as SIGSTOP does.
 type Pause struct{ Node string }
 
 func (*Pause) isOp() {}
@@ -79,7 +80,7 @@ var verbPause = &Verb{
 	read: func(r *reader) Op { return &Pause{r.node()} },
 }
 
-// Resume is the op of resume.
+// Resume is a parsed "resume" step, which lets a paused node run again.
 type Resume struct{ Node string }
 
 func (*Resume) isOp() {}

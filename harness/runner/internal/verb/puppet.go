@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// StartPuppet is the op of puppet.
+// StartPuppet is a parsed "puppet" step, which starts a scripted peer on its own bus port.
 type StartPuppet struct {
 	Name   string
 	Fields []word
@@ -45,7 +45,7 @@ func (op *StartPuppet) allowed(r *dryRun, _ string, g loopback.Guard) error {
 	return r.header(g, op.Name, op.Fields)
 }
 
-// Set is the op of set.
+// Set is a parsed "set" step, which changes the fields that a puppet announces in its later packets.
 type Set struct{ Fields []word }
 
 func (*Set) isOp() {}
@@ -64,7 +64,7 @@ func (op *Set) allowed(r *dryRun, actor string, g loopback.Guard) error {
 	return r.header(g, actor, op.Fields)
 }
 
-// Dial is the op of dial.
+// Dial is a parsed "dial" step, which opens a link from a puppet to a node's bus port.
 type Dial struct {
 	To   string
 	Link word
@@ -132,7 +132,7 @@ func (r *reader) packet(n int) Packet {
 	return Packet{r.words[n], r.words[n+1:], r.step.Input}
 }
 
-// SendPacket is the op of send on a puppet.
+// SendPacket is a parsed "send" step in which a puppet sends a bus packet.
 type SendPacket struct {
 	Packet
 	Link  word
@@ -167,7 +167,7 @@ var verbPuppetSend = &Verb{
 
 func (op *SendPacket) describe() string { return verbPuppetSend.Name + " " + op.Packet.describe() }
 
-// RecvPacket is the op of recv on a puppet.
+// RecvPacket is a parsed "recv" step in which a puppet waits for a bus packet.
 type RecvPacket struct{ Awaited }
 
 func (*RecvPacket) isOp() {}
@@ -229,7 +229,7 @@ func (w *Awaited) ofType(r *reader, name word) {
 	w.Type, w.name = &t, name.String()
 }
 
-// Reply is the op of reply: it waits for a packet and answers it with another.
+// Reply is a parsed "reply" step, in which a puppet waits for a packet and answers it with another.
 type Reply struct {
 	Awaited
 	Packet

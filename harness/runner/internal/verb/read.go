@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// Op is a parsed step. Words that may contain references are expanded only when the step runs. Each Op is a pointer to a type declared next
-// to its verb.
+// Op is the action of a parsed step, with its arguments. Words that may contain references, such as $a.id, are expanded only when the step
+// runs. Each Op is a pointer to a type declared next to its verb.
 //
 // An op may also implement the optional interfaces below.
 type Op interface {
@@ -20,13 +20,13 @@ type Op interface {
 }
 
 type (
-	// A namer refers to actors by name.
+	// A namer is an [Op] that refers to nodes or puppets by name.
 	namer interface{ names() []string }
-	// A checker has arguments that can be validated only in a dry run.
+	// A checker is an [Op] whose arguments can be validated only in a dry run, which has placeholders for ids and ports.
 	checker interface {
 		check(r *dryRun, actor string) error
 	}
-	// A describer has a more specific name than its verb.
+	// A describer is an [Op] with a more specific label than its verb, such as "wait CLUSTER INFO".
 	describer interface{ describe() string }
 	// A guarded op sends nodes data that the loopback guard must allow; see FirstForbidden.
 	guarded interface {
@@ -37,7 +37,8 @@ type (
 // Reading is a parsed step.
 type Reading struct {
 	Step *scenario.Step
-	// Actor is the node or puppet that the step addresses, or the verb of a statement. Conn is the connection name after the slash.
+	// Actor is the node or puppet that the step addresses, or the verb if the step begins with one, as "kill a" does. Conn is the name of
+	// the connection, such as x in "a/x GET k".
 	Actor, Conn string
 	Verb        *Verb // nil if the verb is unknown
 	Op          Op    // nil if Err is set
@@ -120,7 +121,8 @@ func (r *Reading) Name() string {
 	}
 }
 
-// Fixed returns how many leading words of the step are essential: without them it would be a different kind of step.
+// Fixed returns how many leading words of the step are essential: without them it would be a different kind of step. For "p send PING
+// count=3" these are the two words send and PING.
 func (r *Reading) Fixed() int {
 	if r.Verb == nil || r.Verb.fixed < 0 {
 		return len(r.Step.Words)
@@ -175,7 +177,7 @@ func (r *reader) options(keys ...string) {
 	r.words = plain
 }
 
-// text returns an option that takes no references, and whether it was given.
+// text returns the literal value of an option, in which references such as $a.id are not expanded, and whether the option was given.
 func (r *reader) text(key string) (text string, given bool) {
 	w, given := r.opts[key]
 	return w.String(), given

@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// FullSnapshot is the op of a snapshot without arguments: the facts of every running node.
+// FullSnapshot is a parsed "snapshot" step without arguments, which reads the facts of every running node.
 type FullSnapshot struct{}
 
 func (*FullSnapshot) isOp() {}
 
-// Snapshot is the op of snapshot.
+// Snapshot is a parsed "snapshot NODE VIEW" step, which prints one view of a node's state.
 type Snapshot struct {
 	Node string
 	View View
@@ -94,5 +94,5 @@ func viewNames() string {
 	return strings.Join(names, " ")
 }
 
-// SnapshotName is the name of the verb, and the whole text of a step with a [FullSnapshot].
+// SnapshotName is the keyword of a [Snapshot] step, and the whole text of a [FullSnapshot] step.
 const SnapshotName = "snapshot"

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// StartNode is the op of node.
+// StartNode is a parsed "node" step, which starts a server.
 type StartNode struct {
 	Name       string
 	FromOracle bool // it runs the oracle's server on both sides
@@ -18,7 +18,7 @@ type StartNode struct {
 
 func (*StartNode) isOp() {}
 
-// Directive is a setting in a node's configuration.
+// Directive is a setting in a node's redis.conf.
 type Directive struct {
 	Key   string
 	Value word

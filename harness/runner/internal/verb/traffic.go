@@ -1,6 +1,7 @@
 package verb
 
-// Traffic is the op of traffic. Key is empty for "traffic stop".
+// Traffic is a parsed "traffic" step, which starts or stops a background client that keeps incrementing Key. Key is
+// empty for "traffic stop".
 type Traffic struct{ Key string }
 
 func (*Traffic) isOp() {}

@@ -1,12 +1,12 @@
-// Package verb reads a case into typed steps. Each verb has a file with its syntax, its documentation and its op, and [Parse] makes the [Case] that
-// the other parts of the runner use. The package also checks a case in a dry run, with placeholders for ids and ports.
+// Package verb reads a case into typed steps. Each verb has a file with its syntax, its documentation and its parsed form (an [Op]), and [Parse]
+// makes the [Case] that the other parts of the runner use. The package also checks a case in a dry run, with placeholders for ids and ports.
 //
 // It starts nothing and sends nothing: package execute runs the ops, and package plan derives what they need.
 package verb
 
 import "strings"
 
-// Where is the kind of subject that a verb follows in a step.
+// Where is the position of a verb in a step: at the start of the line, or after the name of a node, a puppet or a puppet's connection.
 type Where string
 
 // These are the positions of a verb.
@@ -26,7 +26,7 @@ type Verb struct {
 
 	read  func(r *reader) Op
 	lines bool // the verb takes input lines
-	fixed int  // see [Reading.Fixed]; -1 means all words
+	fixed int  // how many leading words of a step are essential ([Reading.Fixed]); -1 means all
 }
 
 // Verbs lists every verb in the order of the documentation.

@@ -9,14 +9,15 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// Question is the query of wait, hold and agree: a command with the fields to keep, or a view.
+// Question is the query that a wait, hold or agree step repeats: a command with the fields to keep, or a view of a
+// node's state.
 type Question struct {
 	Words  []word
 	Fields []string // nil keeps the entire reply
 	View   View     // empty for a command
 }
 
-// question parses the input line.
+// question parses the query on the one input line of a wait, hold or agree step.
 func (r *reader) question() (q Question) {
 	if len(r.step.Input) != 1 {
 		r.fail("want one input line with the query, got %d", len(r.step.Input))
@@ -55,7 +56,8 @@ func (q *Question) allowed(r *dryRun, _ string, g loopback.Guard) error {
 	return r.command(g, q.Words)
 }
 
-// Wait is the op of wait, and of hold.
+// Wait is a parsed "wait" step, which polls a node until it gives the expected answer, or a "hold" step, in which every
+// poll must give that answer.
 type Wait struct {
 	Node, Conn string
 	For        time.Duration // the timeout of wait, or the duration of hold

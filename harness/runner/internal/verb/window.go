@@ -1,6 +1,6 @@
 package verb
 
-// Window is the op of window.
+// Window is a parsed "window" step, which sends the commands of the next steps as one pipeline.
 type Window struct {
 	// Steps are the following steps, whose commands the window sends as one pipeline.
 	Steps []*Reading
@@ -18,7 +18,8 @@ var verbWindow = &Verb{
 	},
 }
 
-// fillWindows gives each window its steps.
+// fillWindows sets the Steps of each [Window] to the unconditional commands that directly follow it on the same
+// connection.
 func fillWindows(steps []*Reading) {
 	var open *Reading
 	for _, st := range steps {
