@@ -12,7 +12,7 @@ import (
 type coded struct {
 	code  int
 	err   error // may be nil
-	rerun bool  // see [OfRerun]
+	rerun bool  // the code is that of a second process; see [OfRerun]
 }
 
 func (e *coded) Error() string {
@@ -24,7 +24,8 @@ func (e *coded) Error() string {
 
 func (e *coded) Unwrap() error { return e.err }
 
-// With returns an error that carries the exit code of e, or nil if that code is 0. err may be nil. A non-nil err marks the ending as incomplete.
+// With returns an error that carries the exit code of e, or nil if that code is 0. err may be nil. A non-nil err means that the command did not
+// complete its work.
 func With(e outcome.Ending, err error) error {
 	e.Incomplete = e.Incomplete || err != nil
 	if code := outcome.ExitCode(e); code != outcome.ExitOK {
@@ -33,13 +34,13 @@ func With(e outcome.Ending, err error) error {
 	return nil
 }
 
-// After is [With] for a command whose summary has an exit code already.
+// After is [With] for a command whose summary has an exit code already. It combines that code with err.
 func After(code int, err error) error { return With(outcome.Ending{Earlier: []int{code}}, err) }
 
-// Failed is [With] for a command whose own check has failed. why may be nil if the command has printed the reason.
+// Failed returns the error, with its exit code, for a command whose own check has failed. why may be nil if the command has printed the reason.
 func Failed(why error) error { return With(outcome.Ending{FailedCheck: true}, why) }
 
-// Undecided is [With] for a command whose own check has had no result.
+// Undecided returns the error, with its exit code, for a command whose own check has neither passed nor failed.
 func Undecided(why error) error { return With(outcome.Ending{UndecidedCheck: true}, why) }
 
 // OfRerun passes on the exit code of a command that has run again in a second process, even if that code is 0. The second process has

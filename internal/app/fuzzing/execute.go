@@ -17,11 +17,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// execute is the third phase. It makes the engine, and runs the campaign. The summary is nil if no campaign has run.
+// execute is the third phase of a fuzz command, after the flags are checked and the servers are open. It makes the engine, and runs the campaign.
+// The summary is nil if no campaign has run.
 func execute(ctx context.Context, r *opened, f Fuzzer) (_ *campaign.Summary, err error) {
 	s, opts := r.setup, r.campaignOptions()
 	s.Env.Bugs, s.Env.Change = r.bugs.ForCampaign(), r.change
-	s.complete(ctx, &opts) // before the baseline's holds are added, so that triage sees only the reference's bugs
+	s.complete(ctx, &opts) // before the baseline's "hold" lines are applied, so that triage sees only the reference's bugs
 	env := s.Env
 	if env.Target != nil {
 		if opts.Untested, err = env.Without(s.Baseline.Lists(), s.Target); err != nil {
@@ -70,7 +71,7 @@ func (r *opened) campaignOptions() campaign.Options {
 	return opts
 }
 
-// scheduleOptions returns the options that a combined campaign has too: which episodes run, and where their results go.
+// scheduleOptions returns the options that also apply to a campaign that combines several fuzzers: which episodes run, and where their results go.
 func (c selected) scheduleOptions() campaign.Options {
 	out := c.Output
 	return campaign.Options{
@@ -79,7 +80,7 @@ func (c selected) scheduleOptions() campaign.Options {
 	}
 }
 
-// newEngine makes a fuzzer's engine. The engine may probe the servers meanwhile, but no longer than the fuzzer's turn lasts.
+// newEngine makes a fuzzer's engine. The engine may probe the servers meanwhile, but for no longer than this fuzzer's share of the campaign's time.
 func (r *opened) newEngine(ctx context.Context, f Fuzzer, env campaign.Env) (campaign.Engine, error) {
 	if r.combined != nil && f.Unsuited != nil {
 		if why := f.Unsuited(env); why != nil {

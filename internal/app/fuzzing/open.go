@@ -15,22 +15,25 @@ import (
 // errNoReference ends a fuzzer that cannot run with --oracle none.
 const errNoReference = campaign.UnsuitedError("it needs a reference")
 
-// opened is the result of the second phase.
+// opened is a campaign whose servers are open, ready for [execute].
 type opened struct {
 	selected
 	openSides
-	// setup is nil for a combined campaign, in which the turn of each fuzzer has its own setup.
+	// setup is nil for a campaign that runs several fuzzers in turns, because each turn has its own setup.
 	setup *setup
 }
 
-// openSides is what all turns of a combined campaign share. It is zero for an engine without servers.
+// openSides is the open target and reference, which all fuzzers of a combined campaign share. It is zero for an engine
+// without servers.
 type openSides struct {
 	suite *gate.Suite
-	// change is [campaign.Env].Change, and commit is [campaign.Options].Commit.
+	// change is the diff from the base commit to the target's source, and commit is the commit that the target was built
+	// from. Each is empty if it is not known.
 	change, commit string
 }
 
-// open is the second phase. It returns the context in which to use the servers. The caller must call close on the result.
+// open is the second phase of a fuzz command, after the flags are checked: it opens the servers, and loads the seed
+// cases. It returns the context in which to use the servers. The caller must call close on the result.
 func open(ctx context.Context, c selected, f Fuzzer) (_ context.Context, _ *opened, err error) {
 	hasNone := c.Servers.Oracle == servers.None
 	if hasNone && c.needsReference(f) {
@@ -59,7 +62,7 @@ func open(ctx context.Context, c selected, f Fuzzer) (_ context.Context, _ *open
 	return r.suite.Context(ctx), r, nil
 }
 
-// close ends the servers, unless they belong to a combined campaign.
+// close stops the servers, unless the other fuzzers of a combined campaign share them.
 func (r *opened) close() error {
 	if r.suite == nil || r.combined != nil {
 		return nil

@@ -36,20 +36,21 @@ type Options struct {
 	Shard, Resume string
 	Workers       int
 
-	// Corpus is a folder of further seed cases. It may be empty.
+	// Corpus is a folder with further cases that the fuzzers use as seeds. It may be empty.
 	Corpus string
-	// Parallel becomes [campaign.Env].Parallel. Zero lets the engine choose.
+	// Parallel is the value of --parallel, which the engine gets as [campaign.Env].Parallel. Zero lets the engine choose.
 	Parallel     int
 	ReduceBudget time.Duration
-	// Learn appends new differences to the target's built-in list.
+	// Learn (--learn) appends new differences to the built-in list of known differences for the target's version, in fixtures/versions.
 	Learn        bool
 	FailuresOnly bool
-	// BugsDir holds the collection of bugs, and may be empty. ReplayOfBug returns the command that replays a file of that collection.
+	// BugsDir (--bugs) is the directory that keeps the bugs of earlier campaigns, and may be empty. ReplayOfBug returns the command that replays a
+	// file in that directory.
 	BugsDir     string
 	ReplayOfBug func(file string) string
 
-	// Saved is the saved input that the command replay, reduce or run has handed over, or nil. If Quiet is set, that command decides what is
-	// published.
+	// Saved is a saved input, such as a trace, that the command replay, reduce or run wants the campaign to run, or nil. If Quiet is set, that
+	// command decides what is published.
 	Saved *replay.Saved
 	Quiet bool
 
@@ -100,7 +101,7 @@ func (o Options) check() (campaign.Shard, error) {
 	return shard, reporting.Writable("--out", o.Output.Dir, true)
 }
 
-// Fuzzer describes an engine.
+// Fuzzer describes one fuzzer of slotdiff fuzz: what it needs, and how to make its engine.
 type Fuzzer struct {
 	Name string
 	// Features are the server features that the engine tests. The engine leaves out a feature that the target lacks, and that gap fails the campaign
@@ -111,14 +112,15 @@ type Fuzzer struct {
 	// SelfChecking is set for an engine that can run with --oracle none. ComparesNothing is set if the engine also loses no check without a
 	// reference, so that a recorded reference is treated like none.
 	SelfChecking, ComparesNothing bool
-	// NeedsNoSeeds is set for an engine that neither reads the Corpus of its Env nor saves a digest of that corpus.
+	// NeedsNoSeeds is set for an engine that neither reads the seed cases ([campaign.Env].Corpus) nor saves a digest of them, so that they need not
+	// be loaded.
 	NeedsNoSeeds bool
 
 	// Engine makes the engine once the sides are open. The functions below may be nil.
 	Engine func(ctx context.Context, env campaign.Env) (campaign.Engine, error)
 	// InProcess reports whether the engine tests the bundled node inside this process, and needs no server.
 	InProcess func() bool
-	// Unsuited says why [RunInTurns] leaves the engine out for a target, or returns nil.
+	// Unsuited returns why a campaign of several fuzzers ([RunInTurns]) must leave this engine out for a target, or nil.
 	Unsuited func(env campaign.Env) error
 	// Adjust is called after Engine, and may change the campaign's options.
 	Adjust func(env campaign.Env, opts *campaign.Options)

@@ -16,15 +16,15 @@ import (
 // leaves out the last ones.
 var Order = []string{"swarm", "commands", "bus", "cases", "sweep", "cluster"}
 
-// CombinedDuration applies to slotdiff fuzz without --max-time or --execs.
+// CombinedDuration is how long slotdiff fuzz runs its fuzzers in all, if neither --max-time nor --execs is given.
 const CombinedDuration = 5 * time.Minute
 
 // shortCampaign is the least duration for which a campaign runs all fuzzers. A shorter campaign leaves out those that seldom find a bug quickly.
 const shortCampaign = 10 * time.Minute
 
-// Turns are the fuzzers of a combined campaign.
+// Turns are the fuzzers that one campaign runs one after another on the same servers.
 type Turns struct {
-	// Names are some of [Order]. Named is set if the user has chosen them.
+	// Names are the fuzzers to run, a subset of [Order]. Named is set if the user has chosen them.
 	Names []string
 	Named bool
 	// Describe returns the fuzzer of a name.
@@ -57,7 +57,7 @@ func RunInTurns(ctx context.Context, o Options, t Turns) (err error) {
 	return ExitError(sum, errors.Join(err, rule(r, sum), publish(r, sum)))
 }
 
-// executeInTurns is the third phase of a combined campaign. setUp is how long the servers took to open.
+// executeInTurns runs the chosen fuzzers one after another, once the servers are open. setUp is how long the servers took to open.
 func executeInTurns(ctx context.Context, r *opened, t Turns, chosen []string, setUp time.Duration) (*campaign.Summary, error) {
 	opts := r.scheduleOptions()
 	if r.Duration == 0 && r.Execs == 0 {
@@ -84,8 +84,8 @@ func executeInTurns(ctx context.Context, r *opened, t Turns, chosen []string, se
 	}, opts)
 }
 
-// paysInAShortCampaign reports whether a fuzzer is known to find real bugs within minutes. The fuzzers commands and cases find mostly wrong answers,
-// so they do not pay with --failures-only.
+// paysInAShortCampaign reports whether a fuzzer is known to find real bugs within minutes. The fuzzers commands and cases find mostly wrong
+// answers, so they are not worth their time with --failures-only.
 func (o Options) paysInAShortCampaign(fuzzer string) bool {
 	findsAnswers := fuzzer == "commands" || fuzzer == "cases"
 	return fuzzer == "swarm" || fuzzer == "bus" || findsAnswers && !o.FailuresOnly

@@ -22,7 +22,8 @@ const (
 	// busEpisodes is the number of bus episodes in a gate. Each has about 25,000 packets, and together they take less than a tenth of the gate's
 	// processor time.
 	busEpisodes = 16
-	// lanesPerCPU limits the lanes of the bus fuzzer while the cases run too. It can exceed 1 because a lane mostly waits for a node's cron.
+	// lanesPerCPU limits the lanes of the bus fuzzer while the cases run too. A lane is one node of each side, on which episodes run one after
+	// another. The limit can exceed 1 because a lane mostly waits for a node's cron.
 	lanesPerCPU = 2
 )
 
@@ -35,8 +36,8 @@ func openBus(ctx, limited context.Context, p *phase, opts *campaign.Options) (_ 
 			return nil, campaign.UnsuitedError("its inputs may break " + d.Identity().Short() + ", which slotdiff cannot start anew")
 		}
 	}
-	// The bus fuzzer gets a register of its own, because its unsafe inputs make most builds hang and crash. In the register of the run, those
-	// failures would excuse a new failure in a case, or keep it out of the public output.
+	// The bus fuzzer gets its own register (the record of all crashes and hangs), because its unsafe inputs make most builds hang and crash. In the
+	// register of the run, those failures would excuse a new failure in a case, or keep it out of the public output.
 	own, env := register.New(), fuzzing.EnvOf(s)
 	env.Oracle, env.Target, env.Unrecorded = own.Reference.Watch(register.Unwatched(s.Oracle)), own.Target.Watch(register.Unwatched(s.Target)), true
 	if env.Quirks, err = quirks.Load(); err != nil {
@@ -65,13 +66,14 @@ func openBus(ctx, limited context.Context, p *phase, opts *campaign.Options) (_ 
 	return &busSeries{engine: engine, gate: limited, seed: p.Cases.Seed, first: p.First(), reference: s.Oracle, ended: map[uint64]bool{}}, nil
 }
 
-// busSeries numbers the episodes of fuzz bus.
+// busSeries adapts the engine of fuzz bus to a gate, which identifies each episode by a number instead of a seed.
 type busSeries struct {
 	engine *bus.Engine
-	// gate ends when the gate is stopped.
+	// gate is a context that ends when the run is stopped, for example by --max-time.
 	gate        context.Context
 	seed, first uint64
-	// reference is the driver on which the cases run the reference. The run's register watches it, and so knows the reference's failures in cases.
+	// reference is the driver on which the cases run the reference. The run's register of failures watches that driver, and so knows how the
+	// reference has failed in cases.
 	reference oracle.Driver
 
 	mu sync.Mutex
@@ -85,14 +87,14 @@ func (s *busSeries) Close() error { return s.engine.Close() }
 
 func (*busSeries) CountsSeeds() {}
 
-// Rest implements series, and does nothing: the lanes have few servers, which cost little while they wait for the engine to be closed.
+// Rest implements series, and stops nothing: the bus fuzzer has few servers, which cost little while they wait for the engine to be closed.
 func (*busSeries) Rest() {}
 
 func (s *busSeries) Episode(ctx context.Context, n uint64) (campaign.Stats, []triage.Candidate, error) {
 	return campaign.Collect(ctx, s, n, nil)
 }
 
-// Begin implements [campaign.Overlapping].
+// Begin starts the episode whose number is ep.Seed, and returns a function that waits for its end. It implements [campaign.Overlapping].
 func (s *busSeries) Begin(ctx context.Context, ep campaign.Episode) func() (campaign.Stats, error) {
 	n := ep.Seed
 	ep.CampaignSeed, ep.Index, ep.Seed = s.seed, n, campaign.EpisodeSeed(s.seed, n)

@@ -27,8 +27,8 @@ import (
 // This file schedules the search, which is the episodes of one fuzzer, around the cases of the run.
 
 const (
-	// ampleTime is how many times longer than the search --max-time must be for the search to begin together with the cases. The cases then have
-	// enough time even if trials prolong the search as far as they may.
+	// ampleTime decides whether a fuzzer's search begins together with the cases: --max-time must be at least this many times the search's
+	// estimated time. The cases then have enough time even if trials prolong the search as far as they may.
 	ampleTime = 4
 	// fewCases is the number of remaining cases at or below which the processors are mostly idle, because a case mostly waits for its servers.
 	fewCases = 4
@@ -37,16 +37,16 @@ const (
 	filesForBoth = 1 << 14
 )
 
-// Options describe the run that a phase is part of.
+// Options describe the run in which a fuzzer's episodes take place.
 type Options struct {
 	Suite *gate.Suite
-	// Cases has the settings of the cases, from which a phase takes the seed, the limits, the names that only the target has, and the register's
-	// entries.
+	// Cases has the settings of the run's cases. The fuzzers take from it the seed, the limits, the commands and fields that only the target has,
+	// and the list of planned work that still needs an outcome (Entries).
 	Cases gate.Run
 	Out   report.Printer
 	// Campaign has the options of triage.
 	Campaign campaign.Options
-	// Change is [campaign.Env].Change.
+	// Change is the diff from the base commit to the target's source. It is empty if that is not known.
 	Change string
 	// Breakpoints is nil unless the changed lines of the target have breakpoints.
 	Breakpoints *breakpoints.Set
@@ -55,7 +55,7 @@ type Options struct {
 	AllowAdditions, MeasuresCoverage, Public bool
 }
 
-// Result is what the phases add to their run.
+// Result is what the fuzzers' searches add to the result of their run.
 type Result struct {
 	Parts []swarm.Part
 	// LeftOut has a sentence for each search, or part of a search, that did not run, with the reason.
@@ -70,7 +70,7 @@ type Result struct {
 	Accepts bool
 }
 
-// Phases are the searches of one run.
+// Phases are the two searches of one run: that of fuzz swarm and that of fuzz bus.
 type Phases struct{ swarm, bus *phase }
 
 // Begin is called before the cases, and starts the searches that can run in parallel with them.
@@ -132,7 +132,7 @@ type phase struct {
 	Options
 	// began is when the cases began. --max-time counts from then.
 	began time.Time
-	// searched is done after the last episode and the trials of its findings. It is nil until the search has started.
+	// searched is a context that ends after the last episode and the trials of its findings. It is nil until the search has started.
 	searched context.Context
 	// stop cancels the search. release lets a search that has ended write its summary.
 	stop, release context.CancelFunc
@@ -159,15 +159,15 @@ func (p *phase) entryOf(episode uint64) register.Entry {
 	return register.Entry{Kind: register.KindEpisode, Input: p.name, Detail: strconv.FormatUint(episode, 10)}
 }
 
-// closeEpisodes closes the register's entries for the episodes before next, whose trials are over. Every episode is closed as equal, because a
-// finding is reported as a separate result.
+// closeEpisodes tells the run's register that the episodes before next, whose trials are over, have an outcome. That outcome is always "equal",
+// because a finding is reported as a separate result.
 func (p *phase) closeEpisodes(next uint64) {
 	for ; p.episodes != nil && p.episodes.Next < next; p.episodes.Next++ {
 		judge.CloseEntry(p.Cases.Entries, p.entryOf(p.episodes.Next), outcome.Equal)
 	}
 }
 
-// forgoEpisodes closes the entries of all episodes with the reason why the run has none.
+// forgoEpisodes tells the run's register that none of the planned episodes will run, and why, so that they do not count as unfinished.
 func (p *phase) forgoEpisodes(reason outcome.Outcome) {
 	for n := p.First(); p.episodes != nil && n < p.end(); n++ {
 		judge.CloseEntry(p.Cases.Entries, p.entryOf(n), reason)
@@ -259,7 +259,7 @@ func (p *phase) finish(ctx context.Context, cases gate.Outcome) error {
 	return nil
 }
 
-// stoppedByMaxTime returns the reason that the report prints after the words "stopped by".
+// stoppedByMaxTime says that --max-time has ended the search early. The report prints this text after the words "stopped by".
 func (p *phase) stoppedByMaxTime() string {
 	return "--max-time, before the end of the " + strings.TrimSuffix(p.results, "/")
 }

@@ -16,14 +16,15 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
-// leastSearch is the lower bound of the estimate of a search's time, which is otherwise the number of episodes times [fuzzer].slowEpisode.
+// leastSearch is the shortest time that a search is estimated to take. Above it, the estimate is the number of episodes times [fuzzer].slowEpisode.
 const leastSearch = 2 * time.Minute
 
-// fuzzer is what distinguishes the phases.
+// fuzzer has what differs between fuzz swarm and fuzz bus in a gate.
 type fuzzer struct {
 	// name is the word after "slotdiff fuzz". results is the prefix of the names of the fuzzer's results.
 	name, results string
-	// check identifies this fuzzer among the checks that a baseline may predate. Such a baseline turns the fuzzer off by default.
+	// check identifies this fuzzer among the checks that newer releases of slotdiff have added. A baseline that was written before the check
+	// existed turns the fuzzer off by default.
 	check checks.Set
 	// slowEpisode estimates the time per episode for a server that hangs in most episodes. Redis needs a fraction of that time, even on a busy
 	// machine.
@@ -73,10 +74,11 @@ type Plan struct {
 	resume uint64
 }
 
-// Name is the word after "slotdiff fuzz".
+// Name returns the fuzzer's name, such as "swarm": the word after "slotdiff fuzz".
 func (p Plan) Name() string { return p.name }
 
-// startOf returns the first episode of a shard. Neighboring episodes in real time share their clusters, so a shard gets a range.
+// startOf returns the number of a shard's first episode. Each shard gets a range of consecutive episodes, because in real time neighboring episodes
+// share their clusters.
 func (p Plan) startOf(shard uint64) uint64 {
 	shards := max(1, p.Shard.Count)
 	return shard*(p.Episodes/shards) + min(shard, p.Episodes%shards)
@@ -98,9 +100,10 @@ func (p Plan) Runs(s *gate.Suite) bool {
 	return p.Searches() && (p.Asked || !s.Baseline.Predates().Has(p.check))
 }
 
-// Planned returns the episodes of a run before the first has begun, or nil if the run has no number of them.
+// Planned returns the range of episodes that the run is going to do, with none done yet. It returns nil if the search is off, or runs for a
+// duration instead of a number of episodes.
 func (p Plan) Planned(s *gate.Suite) *overview.Episodes {
-	finishedEarlier := p.resume > 0 && p.resume == p.end() // a run that continues this one must know that too
+	finishedEarlier := p.resume > 0 && p.resume == p.end() // keep the range, so that a run that continues this one sees it finished
 	if !finishedEarlier && (!p.Runs(s) || p.Duration > 0) {
 		return nil
 	}

@@ -25,12 +25,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// This file runs the campaign of one phase.
+// This file runs the campaign of one fuzzer in a gate.
 
 // overhead is the part of --max-time that is reserved for a campaign's set-up and its last confirmations.
 const overhead = 20 * time.Second
 
-// series is a fuzzer's engine as a gate uses it. Where a campaign passes a seed, a series takes the number of an episode.
+// series is a fuzzer's engine as a gate uses it. Its methods take the number of an episode where other engines take a seed.
 type series interface {
 	campaign.Engine
 	campaign.Counting
@@ -56,7 +56,7 @@ func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 		end := p.began.Add(p.Cases.MaxTime)
 		left := time.Until(end) - overhead
 		if left < cmp.Or(p.Duration, overhead) {
-			if p.Duration > 0 { // a search by number reports its missing episodes instead
+			if p.Duration > 0 { // a search with a fixed number of episodes reports the missing ones instead
 				p.leaveOut("fuzz " + p.name + " did not run: --max-time leaves it no time.")
 				p.result.StoppedBy = p.stoppedByMaxTime()
 			}
@@ -102,7 +102,7 @@ func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 	p.closeEpisodes(next)
 	p.openTrials(sum.Findings)
 	if ctx.Err() != nil {
-		sum.Findings = slices.DeleteFunc(sum.Findings, func(g *triage.Group) bool { return g.OutOfTime }) // the run that continues this one repeats them
+		sum.Findings = slices.DeleteFunc(sum.Findings, func(g *triage.Group) bool { return g.OutOfTime }) // --rest-of repeats their episodes
 		err = errors.Join(err, fmt.Errorf("interrupted after %s", plural.Of(next-p.First(), "episode")))
 	} else if p.episodes.Shortfall() == "" {
 		episodes := plural.Of(sum.Totals.Episodes, "episode")
@@ -111,8 +111,8 @@ func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 	return errors.Join(err, p.summarize(sum, began))
 }
 
-// openTrials opens an entry in the register for each finding whose trial ran out of time, if a later run (--rest-of) is going to repeat the finding's
-// episode. The open entry keeps this run incomplete.
+// openTrials records as unfinished, in the run's register, each finding whose trial ran out of time, if a later run (--rest-of) is going to repeat
+// the finding's episode. That keeps this run incomplete.
 func (p *phase) openTrials(findings []*triage.Group) {
 	for _, g := range findings {
 		if g.OutOfTime && p.episodes.Shortfall() != "" {
@@ -141,7 +141,7 @@ func (p *phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
 	if sum.Unexamined > 0 {
 		p.leaveOut("fuzz " + p.name + " has left out " + sum.DescribeUnexamined() + ".")
 	}
-	for _, phrase := range sum.Untested { // a phrase may be long, so only the result shows it
+	for _, phrase := range sum.Untested { // a phrase may be long, so it goes into the result and is not printed
 		folder := evidence.CaseFolder(p.prefix()+"episodes", runner.Strict)
 		p.result.LeftOut = append(p.result.LeftOut, fmt.Sprintf("fuzz %s has left out %s. See %s.", p.name, phrase, folder))
 	}
@@ -158,7 +158,7 @@ func (p *phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
 	return err
 }
 
-// status is the phase's part of the progress line. engine is nil while the servers are probed.
+// status returns the search's part of the progress line, such as "swarm: 12/400". engine is nil while the servers are probed.
 func (p *phase) status(engine *series) string {
 	if engine == nil {
 		return p.name + ": probing"

@@ -24,8 +24,8 @@ const (
 	swarmEpisodes = 400
 	// tracesPerCPU limits the episodes that run at once while the cases run too. A higher number would only need more clusters.
 	tracesPerCPU = 2
-	// loneTracesPerCPU replaces tracesPerCPU for a server that runs only as a single node. Such a cluster is cheap, and a young server's old bugs
-	// keep many of the traces waiting for a timeout.
+	// loneTracesPerCPU replaces tracesPerCPU for a server that runs only as a single node. Such a cluster is cheap, and the bugs that both builds
+	// of an unfinished server have keep many of the traces waiting for a timeout.
 	loneTracesPerCPU = 6
 )
 
@@ -56,7 +56,7 @@ func openSwarm(ctx, limited context.Context, p *phase, opts *campaign.Options) (
 	if err != nil {
 		return nil, err
 	}
-	if p.AllowAdditions || p.AllCases { // the cases have an entry for each new command
+	if p.AllowAdditions || p.AllCases { // the cases already report each new command
 		engine.(addition.Allower).AllowAdditions()
 	}
 	leftOut, favored := engine.Scope()

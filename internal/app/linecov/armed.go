@@ -16,10 +16,10 @@ import (
 
 // This file measures which changed lines run in an ordinary build, which has no instrumentation for coverage, by means of breakpoints.
 
-// Armed are the changed lines that have breakpoints.
+// Armed has the changed lines on which [Base.Arm] has put breakpoints.
 type Armed struct {
 	set *breakpoints.Set
-	// changes lists every changed line as a gap. Coverage removes the lines that have run.
+	// changes lists every changed line as not yet run. [Armed.Coverage] removes the lines that have run.
 	changes   evidence.Changes
 	addresses map[place][]uint64
 }

@@ -14,7 +14,8 @@ type lineTable struct {
 	Profile
 	// addresses has the address at which each statement of a line begins, in every place where the line's code was inlined.
 	addresses map[*Line][]uint64
-	// symbols maps addresses to function names. It is set only while a split compilation unit is read, whose function entries are in a .dwo file.
+	// symbols maps addresses to function names. It is set only while a compilation unit from -gsplit-dwarf is read, whose functions are described
+	// in a .dwo file.
 	symbols map[uint64]string
 }
 
@@ -40,7 +41,7 @@ func readLineTable(program string) (*lineTable, error) {
 	if err != nil {
 		return t, err
 	}
-	var files []*dwarf.LineFile // of the current unit
+	var files []*dwarf.LineFile // the source files of the current compilation unit
 	for entries := data.Reader(); ; {
 		e, err := entries.Next()
 		if e == nil {
@@ -120,14 +121,14 @@ func (t *lineTable) addDefinition(data *dwarf.Data, e *dwarf.Entry, files []*dwa
 	if at, isMethod := e.Val(dwarf.AttrSpecification).(dwarf.Offset); isMethod {
 		entries := data.Reader()
 		entries.Seek(at)
-		if declared, _ := entries.Next(); declared != nil { // the function stays nameless otherwise
+		if declared, _ := entries.Next(); declared != nil { // without the declaration, the function stays nameless
 			name, _ = declared.Val(dwarf.AttrName).(string)
 			if !hasFile {
 				file, hasFile = declared.Val(dwarf.AttrDeclFile).(int64)
 			}
 		}
 	}
-	fileIsListed := hasFile && file >= 0 && file < int64(len(files)) && files[file] != nil // the index comes from the program's bytes
+	fileIsListed := hasFile && file >= 0 && file < int64(len(files)) && files[file] != nil // the index comes from the file, and may be corrupt
 	if name != "" && fileIsListed {
 		t.file(files[file].Name).addFunction(name, int(line), 0)
 	}

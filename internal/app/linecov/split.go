@@ -21,7 +21,7 @@ func isSplit(unit *dwarf.Entry) bool {
 // functionSymbols returns the names of a program's functions by their addresses, without the suffixes of an optimizer's copies.
 func functionSymbols(f *elf.File) map[uint64]string {
 	names := map[uint64]string{}
-	symbols, _ := f.Symbols() // the functions stay nameless otherwise
+	symbols, _ := f.Symbols() // without symbols, the functions stay nameless
 	for _, s := range symbols {
 		if name, suffix, _ := strings.Cut(s.Name, "."); elf.ST_TYPE(s.Info) == elf.STT_FUNC && !strings.Contains(suffix, "cold") {
 			names[s.Value] = name

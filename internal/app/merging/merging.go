@@ -25,7 +25,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Options are the flags of merge. An empty Output.Dir stands for the default of runs or of campaigns.
+// Options are the flags of merge. An empty Output.Dir stands for the default directory for runs or for campaigns.
 type Options struct {
 	// Args is the command line, which the merged run records.
 	Args   []string
@@ -135,7 +135,7 @@ func (o Options) end(sum *evidence.Summary, err error) error {
 	return exit.After(sum.ExitCode, err)
 }
 
-// MergeBugs merges the collections of bugs in dirs into one, and prints what it has done.
+// MergeBugs merges the directories of bugs that the shards' campaigns have kept with --bugs into one, and prints what it has done.
 func MergeBugs(into string, dirs []string, stdout io.Writer) error {
 	for _, dir := range dirs {
 		if _, err := os.ReadDir(dir); err != nil {

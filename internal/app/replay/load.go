@@ -20,10 +20,10 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Source has what it takes to turn the arguments of replay into cases.
+// Source has the input and the settings with which the arguments of slotdiff replay are turned into cases.
 type Source struct {
 	Stdin io.Reader
-	// Out is the directory below which raw inputs are saved as cases.
+	// Out is the directory below which raw inputs, such as the crash files of AFL++, are saved as cases.
 	Out string
 	// Adopt takes over the flags of the recorded run, except those that the user has given. It may change Rules and Servers.
 	Adopt   func(Record) error
@@ -35,11 +35,12 @@ type Source struct {
 // Loaded has the cases of a replay.
 type Loaded struct {
 	Cases []*scenario.Case
-	// Live selects a live sheet, which is not in Cases because the run makes it only after both builds are open.
+	// Live selects a sheet that is generated from the two builds' own tables of commands and directives. That sheet is not in Cases, because the
+	// run can make it only after both builds are open.
 	Live selection.Filter
-	// Inputs has the raw inputs, by the file name of the case that sends each.
+	// Inputs has the raw inputs, such as the crash files of AFL++, by the file name of the case that sends each.
 	Inputs map[string]Input
-	// Earlier is the result in the run that is replayed, or nil.
+	// Earlier is the result that the case had in the run that is replayed, or nil.
 	Earlier *evidence.CaseEntry
 }
 
@@ -127,8 +128,8 @@ func (l *loader) findPlain(arg string) (*scenario.Case, error) {
 	return nil, err
 }
 
-// caseOf loads the case of a record. The copy that the run saved has priority, because this version of slotdiff may have a different case of that
-// name, or none.
+// caseOf loads the case that an earlier run's record names. The copy that the run saved has priority, because this version of slotdiff may have a
+// different case of that name, or none.
 func (l *loader) caseOf(record Record) (*scenario.Case, error) {
 	_, missing := os.Stat(record.File)
 	if record.Finding {
@@ -158,7 +159,7 @@ func (l *loader) caseOf(record Record) (*scenario.Case, error) {
 		return nil, err
 	}
 	if len(l.Rules.Baselines) > 0 || strings.HasPrefix(l.Servers.Oracle, string(oracle.SpecRecorded)+":") {
-		// Baselines and recorded answers know the case by its old name.
+		// Give the saved copy the name of the original case, because baselines and recorded answers know it by that name.
 		name, _ := scenario.SplitMix(record.Name)
 		if saved.Path, saved.Loose = name, scenario.IsFile(name); !saved.Loose {
 			saved.Path += scenario.Ext

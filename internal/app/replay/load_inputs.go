@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/selection"
 )
 
-// This file saves the raw inputs of other fuzzers as cases.
+// This file turns the raw inputs of external fuzzers, such as the crash files of AFL++, into cases.
 
 // ofFolder writes the cases of the crashing inputs in a folder, and returns them. If several inputs have the same bytes, only the first becomes a
 // case.

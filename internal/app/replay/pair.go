@@ -16,7 +16,8 @@ import (
 // This file bisects the findings of the swarm that show only when two builds are compared: a changed answer, and a target that cannot run in virtual
 // time.
 
-// pairHeading matches the start of a trace's first line if the trace is a finding that takes two builds. The submatch identifies the finding.
+// pairHeading matches the start of a trace's first line if the trace is a finding that shows only when two builds are compared. The submatch
+// identifies the finding.
 var pairHeading = lazyre.New(`\A# (two builds differ in [^\r\n]*|` + clock.CannotTakeTurns + `)`)
 
 func pairHeadingOf(text []byte) string {
@@ -29,7 +30,7 @@ func pairHeadingOf(text []byte) string {
 // IsOfPair reports whether the saved file is a finding of the swarm that shows only when two builds are compared.
 func (s *Saved) IsOfPair() bool { return s.Bug.Kind == bugs.Trace && pairHeadingOf(s.Bug.Text) != "" }
 
-// hiding are the outcomes under which a difference may have gone unseen.
+// hiding lists the outcomes that mean that a step or an input was not fully compared, so that a difference may have gone unseen.
 var hiding = []outcome.Outcome{
 	outcome.AfterFailure, outcome.AfterExcuse, outcome.Duplicate, outcome.Unconfirmed, outcome.Undecided, outcome.VirtualOnly, outcome.Stopped,
 	outcome.Unfinished,

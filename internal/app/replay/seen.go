@@ -13,23 +13,23 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
-// Seen is what a replay has found out apart from its report, such as in extra runs of the input. These observations can fail a replay whose report
-// has passed, and they decide a bisection.
+// Seen holds what a replay has found out beyond the run that it reports, such as in extra runs of the input. These observations can fail a replay
+// whose reported run has passed, and they decide the exit code for git bisect.
 type Seen struct {
-	// Times is how often [Seen.Ask] runs an input. Zero leaves that to the bug's record.
+	// Times is how often [Seen.Ask] runs an input. If it is zero, the stored bug decides.
 	Times int
-	// Confirmation is nil unless the case is a finding.
+	// Confirmation says whether a finding's case has reproduced before the reported run. It is nil for any other case.
 	Confirmation *Confirmation
-	// Replayed is the result of running a trace, a schedule or the case of a known bug. It is to these inputs what Confirmation is to a finding's
-	// case.
+	// Replayed says whether a trace, a schedule or the case of a known bug has reproduced. It is nil for other inputs; a finding's case has
+	// Confirmation instead.
 	Replayed *bugs.Result
 	// Results are the results of the cases. The field is nil if the run has ended before the cases.
 	Results []*verdict.Result
-	// Bisected is the exit code for git bisect run if the finding takes two builds, and nil otherwise.
+	// Bisected is the exit code for git bisect run if the finding shows only when two builds are compared, and nil otherwise.
 	Bisected *int
 }
 
-// Ask finds out whether the target has a bug, and returns a line that says so.
+// Ask replays the stored bug b on the target, keeps the result in s.Replayed, and returns a line that says whether the target has the bug.
 func (s *Seen) Ask(ctx context.Context, target *bugs.Target, b *bugs.Bug) string {
 	s.Replayed = target.Replay(ctx, b, s.Times)
 	return s.Replayed.Line()

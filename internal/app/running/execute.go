@@ -29,7 +29,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// executed is the result of the third phase. Every result in it has been added to the run directory.
+// executed is what [execute] returns: the results of the cases, the fuzzers and the other checks. Every result in it has been added to the run
+// directory.
 type executed struct {
 	// out is the printer, which has printed the head of the report and the lines of single cases.
 	out     report.Printer
@@ -40,7 +41,8 @@ type executed struct {
 	// accepting has a second result for each case that differed, from a run in which its differences were accepted. A CI job is offered a baseline
 	// that is made from these results.
 	accepting []*verdict.Result
-	// entries tracks all that the run has planned or seen. An entry that is still open has no outcome, and makes the run incomplete.
+	// entries has an entry for each case, episode, trial and failure that the run has planned or seen. An entry that is still open has no outcome,
+	// and makes the run incomplete.
 	entries register.Entries
 	// crashSteps maps the cause of each new crash to the fewest steps that were found to reproduce it.
 	crashSteps map[string]string
@@ -51,7 +53,7 @@ type executed struct {
 	problems, unwritten error
 }
 
-// execute is the third phase. It runs the cases, with the fuzzers beside them, and then whatever else needs a server.
+// execute is the third phase of [Run]. It runs the cases, with the fuzzers beside them, and then whatever else needs a server.
 func execute(ctx context.Context, r *opened) *executed {
 	ctx = breakpoints.With(ctx, r.search.Breakpoints()) // the judge checks whether the breakpoints have caused a failure
 	e := &executed{out: r.printHead(ctx)}
@@ -95,7 +97,7 @@ func execute(ctx context.Context, r *opened) *executed {
 }
 
 // caseSettings returns the settings with which the suite runs the cases. Until hide is called, the progress line also says how many cases are being
-// rerun because a counter differs.
+// rerun because a server's counter, such as one in INFO, differs between the builds.
 func (r *opened) caseSettings(out report.Printer, finished func(*verdict.Result)) (_ gate.Run, hide func()) {
 	var counters atomic.Int64
 	isQuiet := r.Output.IsPublic() || reporting.IsTerminal(r.Output.Stdout) && !r.Output.Verbose

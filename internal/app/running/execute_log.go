@@ -18,8 +18,8 @@ type resultLog struct {
 	run           *opened
 	out           report.Printer
 	announceFixes func(evidence.CaseEntry)
-	// held has the failures that a public log must not show yet. The reference may still fail in the same way, and the failure would then be a
-	// vulnerability of a released build.
+	// held has the failures that are kept out of a public log until the run ends. The reference may still fail in the same way, and the failure
+	// would then be a vulnerability of a released build.
 	held []*verdict.Result
 	// err is the first error in writing the run directory.
 	err error
@@ -47,7 +47,7 @@ func (l *resultLog) add(res *verdict.Result) {
 		l.out.Note(err.Error())
 	}
 	if l.run.Servers.Control && entry.Ruling == outcome.Fixed && entry.Verdict == verdict.OracleFault {
-		entry.Ruling = "" // both sides run the reference, so the line of the case says "unclear", as the result does
+		entry.Ruling = "" // in a control both sides run the reference, so print "unclear", as the result does
 	}
 	l.out.Done(entry)
 	l.announceFixes(entry)
@@ -56,7 +56,8 @@ func (l *resultLog) add(res *verdict.Result) {
 	}
 }
 
-// finish adds the held results, and others, which belong to no case, such as a fuzzer's findings. It returns the first error in writing any result.
+// finish adds the results that were held back from a public log, and then others, which belong to no case, such as a fuzzer's findings. It returns
+// the first error in writing any result.
 func (l *resultLog) finish(others []swarm.Part) error {
 	for _, res := range l.held {
 		l.add(res)

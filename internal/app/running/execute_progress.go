@@ -70,7 +70,8 @@ func allTargetOnly(cases []*scenario.Case) bool {
 	return len(cases) > 0 && !slices.ContainsFunc(cases, func(c *scenario.Case) bool { return !c.Header.TargetOnly })
 }
 
-// countersStatus is the part of the progress line that counts the cases which are being rerun because a counter differs.
+// countersStatus is the part of the progress line that counts the cases which are being rerun because a server's counter, such as one in INFO,
+// differs between the builds.
 func countersStatus(cases int64) string {
 	if cases == 0 {
 		return ""
@@ -85,7 +86,7 @@ func announceRetries(out report.Printer, quiet bool) func(*verdict.Result) {
 	const maxLines, maxCause = 5, 120
 	announced := map[string]bool{}
 	return func(r *verdict.Result) {
-		if r.Verdict == verdict.Pass { // only a counter is in doubt
+		if r.Verdict == verdict.Pass { // the steps have passed, and only a counter that differs awaits reruns
 			report.Held(out, r.Case, r.Mode)
 			return
 		}

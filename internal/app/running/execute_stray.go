@@ -28,8 +28,9 @@ type strayFailures struct {
 	skipped []string
 }
 
-// judgeStrayFailures reruns and judges the failures outside any case, such as a crash in a probe. It judges none if the run was stopped, because most
-// of them then come from the cases that were cut off; they remain as open entries. took is how long the run has taken so far.
+// judgeStrayFailures reruns and judges the failures outside any case, such as a crash in a probe. It judges none if the run was stopped, because
+// most of them then come from the cases that were cut off; they then stay without an outcome, which makes the run incomplete. took is how long the
+// run has taken so far.
 func (r *opened) judgeStrayFailures(ctx context.Context, cases gate.Outcome, took time.Duration) (stray strayFailures, err error) {
 	for _, res := range cases.Results {
 		for _, c := range res.Causes {

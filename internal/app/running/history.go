@@ -33,7 +33,7 @@ type Failed struct {
 	// runs.
 	Dir   string
 	Named bool
-	// Adopted has the flags that were taken over from the earlier run, such as --target, as words of a command line.
+	// Adopted has the flags that were taken over from the earlier run, such as --target, as command-line arguments.
 	Adopted []string
 }
 

@@ -28,7 +28,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// opened is the result of the second phase: a run whose servers are ready, and whose cases are all known.
+// opened is what [open] returns: a run whose servers are ready, and whose cases are all known.
 type opened struct {
 	Options
 	Selection
@@ -39,20 +39,21 @@ type opened struct {
 	// change is the diff of the target's source since the reference's commit. The swarm favors the commands and directives that the diff names. It may
 	// be empty.
 	change string
-	// held returns the reason if a hold line of a baseline skips a case, and otherwise "".
+	// held returns why a case is skipped if a baseline's "hold" line forbids one of its packets, and otherwise "".
 	held func(*scenario.Case) string
 	// historyFile keeps the results of earlier runs on the same servers.
 	historyFile string
 }
 
-// open is the second phase. It returns the context in which to use the servers. The caller must close the run.
+// open is the second phase of [Run]. It reads the baselines, opens the servers and creates the run directory. It returns the context in which to
+// use the servers. The caller must close the run.
 func open(ctx context.Context, o Options, s Selection) (_ context.Context, _ *opened, err error) {
 	if err := o.Output.Prepare(); err != nil {
 		return nil, nil, err
 	}
 	r := &opened{Options: o, Selection: s, historyFile: historyFile(ctx, o)}
 	if !r.needsReference() {
-		r.Servers.Oracle = gate.Recorded // Redis is neither fetched nor started
+		r.Servers.Oracle = gate.Recorded // so that Redis is neither fetched nor started
 	}
 	if ctx, err = servers.Isolate(ctx, r.Cases, r.Output.Stderr, r.Servers.Oracle, r.Servers.Target); err != nil {
 		return nil, nil, err
@@ -143,7 +144,7 @@ func (r *opened) openServers(ctx context.Context) (*linecov.Base, error) {
 	}
 	sides := r.Servers.Sides(r.Output.Status())
 	if r.Command == commandRun {
-		sides.Oracle = r.Servers.Oracle // run refuses --oracle none
+		sides.Oracle = r.Servers.Oracle // keep --oracle none, so that it is refused and not taken for the recording
 	}
 	r.suite, err = rules.Open(measured, sides)
 	return base, err
@@ -154,14 +155,14 @@ func (r *opened) gateOptions() gate.Options {
 	o := r.Rules
 	o.ProbeTLS = slices.ContainsFunc(r.Cases, runner.NeedsTLS)
 	if !r.everyProfile && !o.New {
-		o.ProbeFor = append([]*scenario.Case{}, r.Cases...) // not nil, even without cases
+		o.ProbeFor = append([]*scenario.Case{}, r.Cases...) // never nil, because nil would mean that any case may run
 	}
 	o.Complete = r.everyProfile && r.Invalid == nil
 	return o
 }
 
-// markSpentEntries marks the baseline entries that are used up. An entry with once= accepts one change. If a baseline file in the reference's commit
-// already has that entry, the change is in the reference too. base is that commit, and may be nil.
+// markSpentEntries marks the baseline entries with once= that no longer apply. Such an entry accepts one change. If a baseline file in the
+// reference's commit already has the entry, the change is in the reference too. base is that commit, and may be nil.
 func (r *opened) markSpentEntries(ctx context.Context, b *baseline.Baseline, base *linecov.Base) {
 	if base == nil || !r.Rules.New {
 		b.MadeAgainst("", nil)
@@ -208,11 +209,11 @@ func (r *opened) completeCases(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if r.Shard != "" { // the gained cases are not in the selection's id, because --rest-of does not gain them again
+	if r.Shard != "" { // shard the added cases here: the selection's id must not cover them, because --rest-of does not add them again
 		gained = catalog.Shard(gained, r.shard().Index, r.shard().Count)
 	}
 	sheets, err := r.filter.Live(ctx, r.suite, r.shard())
-	if ctx.Err() != nil { // the servers' answers were cut short, so --rest-of would never learn of some cases
+	if ctx.Err() != nil { // the servers' tables may be incomplete, so --rest-of would never learn of some cases
 		return errors.New("interrupted before all cases were known; nothing has run, so repeat the command")
 	}
 	r.Cases = slices.Repeat(slices.Concat(r.Cases, gained, sheets), max(1, r.Times))
@@ -251,7 +252,8 @@ func needNoOracle(cases []*scenario.Case) bool {
 	return len(cases) > 0 && !slices.ContainsFunc(cases, func(c *scenario.Case) bool { return !c.Header.TargetOnly && !c.Header.OwnAnswers })
 }
 
-// skipHeld returns a function that gives the reason for skipping a target-only case: a hold line selects one of its packets.
+// skipHeld returns a function that says why a case that runs on the target alone must be skipped: a baseline's "hold" line forbids one of its
+// packets. The function returns "" for any other case.
 func skipHeld(set *known.Set) (func(*scenario.Case) string, error) {
 	var holds []*quirks.List
 	var reasons []string

@@ -10,7 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/exit"
 )
 
-// publish is the fifth phase. It writes the files for CI, prints the end of the report, and returns the error that carries the exit code.
+// publish is the last phase of [Run]. It writes the files for CI, prints the end of the report, and returns the error that carries the
+// exit code.
 func publish(r *opened, e *executed, ruled ruling) error {
 	sum := ruled.summary
 	unwritten := errors.Join(ruled.unwritten, r.Output.WriteForCI(sum))
@@ -29,7 +30,7 @@ func publish(r *opened, e *executed, ruled ruling) error {
 	return exit.After(sum.ExitCode, errors.Join(ruled.problems, unwritten, unprinted))
 }
 
-// reproduced says how many of the runs of --times showed a difference or a fault.
+// reproduced says how many of the runs of --times showed a difference or a failure.
 func reproduced(results []*verdict.Result) string {
 	n := 0
 	for _, r := range results {

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// ruling is the result of the fourth phase.
+// ruling is what [rule] returns: the summary of a finished run, with its exit code.
 type ruling struct {
 	summary *evidence.Summary
 	// dir is the finished run directory.
@@ -23,7 +23,7 @@ type ruling struct {
 	problems, unwritten error
 }
 
-// rule is the fourth phase. It sums the results up, updates the baselines, and derives the exit code. The summary is stored as soon as it
+// rule is the fourth phase of [Run]. It sums the results up, updates the baselines, and derives the exit code. The summary is stored as soon as it
 // is complete, which finishes the run directory.
 func rule(r *opened, e *executed) ruling {
 	var ruled ruling
@@ -75,8 +75,8 @@ func (r *opened) saveBaselines(e *executed, sum *evidence.Summary) (notes []stri
 	return notes, err
 }
 
-// noteUnfinished adds to sum what was left out or is still undecided. If any entry of the register is open, it marks the run as interrupted, because
-// what has no outcome must not pass.
+// noteUnfinished adds to sum what was left out or is still undecided. If any planned case or episode, or any trial, still has no outcome, it marks
+// the run as interrupted, because that must not pass.
 func noteUnfinished(e *executed, sum *evidence.Summary) {
 	sum.LeftOut = slices.Concat(sum.LeftOut, e.stray.skipped, e.fuzzers.LeftOut)
 	sum.Open = e.entries.StillOpen(register.KindTrial, register.KindCounter, register.KindFailure) // cases and episodes have their own fields

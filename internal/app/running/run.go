@@ -14,7 +14,7 @@ import (
 
 // Run runs the cases of a request, and returns the error that carries the exit code, or nil.
 func Run(ctx context.Context, o Options, request Request) (err error) {
-	selected, err := Select(ctx, o, request) // which cases, episodes and regression tests?
+	selected, err := Select(ctx, o, request) // the cases, episodes and regression tests
 	if err != nil {
 		return err
 	}

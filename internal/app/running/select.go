@@ -43,7 +43,7 @@ type Given struct {
 	replay *replayHooks
 }
 
-// Selection is the result of the first phase. [open] adds the cases that depend on the servers.
+// Selection is what [Select] returns: the cases, episodes and regression tests of a run. [open] adds the cases that depend on the servers.
 type Selection struct {
 	// Cases are the selected cases. With --shard, they are only this shard's share.
 	Cases []*scenario.Case
@@ -65,7 +65,8 @@ type Selection struct {
 	partial      bool // earlier results of the other cases complete the compatibility table
 }
 
-// Select is the first phase. It reads files, but starts and writes nothing. The options must have been checked.
+// Select is the first phase of [Run]: it finds the cases, episodes and regression tests to run. It reads files, but starts and writes nothing. The
+// options must have been checked.
 func Select(ctx context.Context, o Options, r Request) (Selection, error) {
 	switch {
 	case r.Given != nil:
@@ -84,7 +85,7 @@ func selectForControl(o Options, patterns []string) (Selection, error) {
 		return Selection{}, err
 	}
 	s := Selection{Invalid: invalid, unnamed: len(patterns) == 0, everyProfile: len(patterns) == 0}
-	s.Cases = s.ofShard(o, scenario.Files(cases)) // without a target, all mixes of a case are the same
+	s.Cases = s.ofShard(o, scenario.Files(cases)) // in a control every node is Redis, so a mixed case runs only once
 	return s, nil
 }
 
@@ -128,7 +129,7 @@ func (s *Selection) ofShard(o Options, all []*scenario.Case) []*scenario.Case {
 
 // keepRestOf narrows the selection to the cases and episodes that the stopped run in dir left unfinished.
 func (s *Selection) keepRestOf(dir string) error {
-	if s.everyProfile { // that run has shown whether the profiles valkey and tls apply
+	if s.everyProfile { // add the profiles valkey and tls; their cases stay only if the stopped run left them
 		gained, err := selection.OfProfiles(true, true)
 		if err != nil {
 			return err
@@ -161,8 +162,8 @@ func (s *Selection) keepRestOf(dir string) error {
 	return nil
 }
 
-// casesLeftBy returns the names of the cases that a stopped run left unfinished: those without a result, and those with a trial or a counter that is
-// still undecided.
+// casesLeftBy returns the names of the cases that a stopped run left unfinished: those without a result, and those whose reruns had not yet settled
+// a failure, a difference or a differing counter.
 func casesLeftBy(sum *evidence.Summary) []string {
 	left := slices.Clone(sum.NotRun)
 	for _, e := range sum.Open {

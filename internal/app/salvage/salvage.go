@@ -38,7 +38,8 @@ type Case struct {
 	Steps      int
 }
 
-// record is one message from the worker to the supervisor. [Announce] sends Plan. Package evidence sends Head, and then each Result with its Causes.
+// record is one message from the worker process to its supervisor. [Announce] sends Plan. Package evidence sends Head, the summary at the start of
+// a run, and then each Result with its Causes.
 type record struct {
 	Plan   *Plan                 `json:"plan,omitempty"`
 	Head   *evidence.Summary     `json:"head,omitempty"`
@@ -78,7 +79,7 @@ func Publish(records [][]byte, stoppedBy string) (dir string, _ error) {
 	return dir, os.RemoveAll(plan.Dir)
 }
 
-// replay returns the summary so far and the plan of the last run. Either may be nil.
+// replay rebuilds, from a worker's records, the summary so far and the plan of the last run. Either may be nil.
 func replay(records [][]byte) (sum *evidence.Summary, plan *Plan, _ error) {
 	for _, text := range records {
 		var r record

@@ -17,20 +17,22 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Filter selects among the stored cases, and among the live sheets, which are made from the tables of two builds once both are open.
-// The zero value selects every stored case and no sheet.
+// Filter selects among the stored cases and the live sheets. A live sheet has no file: it is generated from two builds' own tables
+// of commands and directives, once both are open. The zero value selects every stored case and no live sheet.
 type Filter struct {
 	Patterns, Profiles, Commands []string
-	// Sheets is set if the run may have live sheets.
+	// Sheets is set if the run compares two builds, and so can generate sheets from their tables of commands and directives.
 	Sheets bool
 	// Rest names the cases that an earlier run has left unfinished, with --rest-of. It is nil without that flag.
 	Rest []string
 }
 
-// IsLive reports whether a pattern names live sheets.
+// IsLive reports whether a pattern names live sheets, which have no file and are generated from two builds' own tables of commands
+// and directives.
 func IsLive(pattern string) bool { return strings.HasPrefix(pattern, vocabulary.LivePrefix) }
 
-// Stored is [Valid] for the patterns that name no live sheet, narrowed by the profiles.
+// Stored returns the stored cases that the patterns and the profiles select, as [Valid] does. It ignores the patterns that name
+// generated sheets ([IsLive]).
 func (f Filter) Stored(mixes scenario.Mixes) (cases []*scenario.Case, invalid, err error) {
 	stored := slices.DeleteFunc(slices.Clone(f.Patterns), IsLive)
 	switch {
@@ -46,7 +48,7 @@ func (f Filter) Stored(mixes scenario.Mixes) (cases []*scenario.Case, invalid, e
 	return cases, invalid, exit.Prefixed("--profile", err)
 }
 
-// Live returns the selected live sheets of a shard.
+// Live generates sheets from the two builds' own tables of commands and directives, and returns those that f selects for a shard.
 func (f Filter) Live(ctx context.Context, suite *gate.Suite, shard campaign.Shard) ([]*scenario.Case, error) {
 	patterns := slices.DeleteFunc(slices.Clone(f.Patterns), func(p string) bool {
 		_, err := scenario.Select([]*scenario.Case{{Path: vocabulary.LivePrefix + scenario.Ext}}, []string{p})

@@ -32,7 +32,7 @@ func Unsafe() ([]*scenario.Case, error) {
 	return slices.Concat(packets, commands, sheets), err
 }
 
-// optInCases returns the cases of the profiles that a default run leaves out, if a pattern names them.
+// optInCases returns the cases of each profile that a default run leaves out, such as unsafe, if a pattern begins with that profile's name.
 func optInCases(patterns []string) (cases []*scenario.Case, err error) {
 	for _, p := range []struct {
 		name string

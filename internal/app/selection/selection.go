@@ -31,7 +31,8 @@ func Unmixed(patterns []string) ([]*scenario.Case, error) {
 	return slices.DeleteFunc(list, func(c *scenario.Case) bool { return c.Mix != nil }), err
 }
 
-// Valid is [catalog.Select], with the opt-in profiles that a pattern names.
+// Valid returns the cases that the patterns match, as [catalog.Select] does, and the errors of invalid files separately. It includes a profile
+// that a default run leaves out, such as unsafe, if a pattern names it.
 func Valid(patterns []string, mixes scenario.Mixes) (list []*scenario.Case, invalid, err error) {
 	optIn, err := optInCases(patterns)
 	if err != nil {
@@ -73,8 +74,8 @@ func WithInvalid(result, invalid error) error {
 	return exit.After(exit.Code(result), errors.Join(exit.WithoutCode(result), invalid))
 }
 
-// Unselected returns the value for [evidence.Summary].Unselected: the number of built-in cases without a result in sum. kept names the cases that
-// count as selected because their results are taken from an earlier run.
+// Unselected returns the value for [evidence.Summary].Unselected: the number of built-in cases without a result in sum. The argument kept names
+// the cases that count as selected because their results are taken from an earlier run.
 func Unselected(sum *evidence.Summary, kept ...string) int {
 	for i := range sum.Cases {
 		kept = append(kept, sum.Cases[i].Case)

@@ -18,7 +18,7 @@ import (
 // None is the --oracle of a campaign without a reference.
 const None = string(oracle.SpecNone)
 
-// Flags name the servers.
+// Flags are the command-line flags that say which servers are the reference and the target.
 type Flags struct {
 	// Oracle and Target have the syntax of [oracle.ParseSpec]. The Target of a control may be empty.
 	Oracle, Target string
@@ -26,7 +26,7 @@ type Flags struct {
 	Base string
 	// Control makes the target a second instance of the reference.
 	Control bool
-	// Pace is [sides.Options].Pace.
+	// Pace is how many times faster than real time the target's clock may run. Zero picks a default.
 	Pace int
 }
 
@@ -58,7 +58,7 @@ func (f Flags) NamesReference() bool {
 	return err != nil || spec.Kind != oracle.SpecAuto && spec.Kind != oracle.SpecRecorded && spec.Kind != oracle.SpecNone
 }
 
-// RefuseForSimulator returns an error if the user has named a server for a file that runs in the simulator, which would ignore that server.
+// RefuseForSimulator returns an error if the user has named a server for a file that runs in the bundled node's simulator, which starts no server.
 func (f Flags) RefuseForSimulator(file string) error {
 	var name string
 	switch {
@@ -73,7 +73,7 @@ func (f Flags) RefuseForSimulator(file string) error {
 }
 
 // Sides returns the options that open the servers. With --oracle none, the recording stands in as the reference. That is enough to run a finding,
-// whose case contains the expected answers.
+// because its case contains the expected answers.
 func (f Flags) Sides(progress func(string)) sides.Options {
 	o := sides.Options{Oracle: f.Oracle, Target: f.Target, Control: f.Control, Pace: f.Pace, Progress: progress}
 	if o.Oracle == None {

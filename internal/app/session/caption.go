@@ -14,7 +14,8 @@ import (
 type caption struct {
 	// name is a role or a nickname, as "replica" or "node2", and addr is HOST:PORT. Either may be empty.
 	name, addr string
-	// sure is set if the line says that the next commands are for the node. isLabel is set if the line says nothing else, as in "Replica:".
+	// sure is set if the line clearly says that the next commands go to the node that it mentions. isLabel is set if the line says nothing else, as
+	// in "Replica:".
 	sure, isLabel bool
 }
 
@@ -53,7 +54,8 @@ var (
 	decorated = lazyre.New(`^[#/\[(*=-]|:$`)
 )
 
-// parseCaption returns nil unless text mentions a node. If text mentions several nodes, the caption has neither a name nor an address.
+// parseCaption reads a line of prose that may say which node gets the next commands, such as "On the replica:". It returns nil unless text mentions
+// a node. If text mentions several nodes, the caption has neither a name nor an address.
 func parseCaption(text string) *caption {
 	hasCommand := false
 	text = codeSpan.ReplaceAllStringFunc(text, func(span string) string {
@@ -61,7 +63,7 @@ func parseCaption(text string) *caption {
 			return span
 		}
 		hasCommand = true
-		return "" // the command's arguments may name other nodes
+		return "" // drop the command, whose arguments may name other nodes
 	})
 	var names, addrs []string
 	text = nodeAddress.ReplaceAllStringFunc(text, func(found string) string {

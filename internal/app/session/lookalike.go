@@ -7,7 +7,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// This file finds what looks like a command or a directive in a line that was read as prose, so that no step is lost without a note.
+// This file finds what looks like a command or a redis.conf directive in a line of a bug report that was read as prose, so that no step is
+// lost without a note to the user.
 
 var (
 	// setOff captures text in backticks, in <code>, in bold or in double quotes.
@@ -24,8 +25,8 @@ var (
 	startsServer = lazyre.New(`\b(redis|valkey)-server\s+\S`)
 )
 
-// noteLookalikes adds a note for each command and directive in a line that is passed over, and reports whether there are any. taken are
-// the parts of the line that have become steps.
+// noteLookalikes adds a note for whatever looks like a command or a redis.conf directive in a line that is otherwise ignored, and reports
+// whether it has found any. taken are the parts of the line that have already become steps.
 func (r *textReader) noteLookalikes(l line, taken []string) (found bool) {
 	for _, part := range partsOf(l.text) {
 		switch {
@@ -53,7 +54,7 @@ func (r *textReader) noteLookalikes(l line, taken []string) (found bool) {
 // skip notes that a part of the current line is left out. The note quotes the part, and so is not merged with the notes of other lines.
 func (r *textReader) skip(part, why string) { r.Note(r.where(), "skipped: %s: %.60q", why, part) }
 
-// partsOf returns the parts of a line that may be a command or a directive.
+// partsOf returns the parts of a line that may be a command or a redis.conf directive.
 func partsOf(text string) (parts []string) {
 	if isCompleteCommand(text) && !hasGrammar(text) {
 		return []string{text}
@@ -87,7 +88,7 @@ func looksLikeCommand(text string) bool {
 // readsAsStatement reports whether the word after the name of a command makes the text a statement about it, as in "GET returns nil".
 func readsAsStatement(text string) bool { return grammarWord.MatchString(strings.Fields(text)[1]) }
 
-// looksLikeDirective reports whether text gives a directive a value, or starts a server with arguments.
+// looksLikeDirective reports whether text gives a redis.conf directive a value, or starts a server with arguments.
 func looksLikeDirective(text string) bool {
 	m := setting.FindStringSubmatch(text)
 	setsDirective := m != nil && isDirective(m[1]) && !hasGrammar(text)
@@ -97,7 +98,8 @@ func looksLikeDirective(text string) bool {
 
 func isDirective(name string) bool { return slices.Contains(knownDirectives(), name) }
 
-// isOrdinaryWord reports whether the name of a directive is also common in prose, where it need not mean the directive, as in "on port 7000".
+// isOrdinaryWord reports whether the name of a redis.conf directive is also common in prose, where it need not mean the directive, as in "on
+// port 7000".
 func isOrdinaryWord(name string) bool {
 	return slices.Contains([]string{"port", "save", "bind", "dir", "user", "include", "replicaof", "slaveof"}, name)
 }

@@ -9,21 +9,24 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/reported"
 )
 
-// This file sends commands to the node that a caption or a prompt names, and finds the address behind a name such as "replica".
+// This file decides which node gets each command of a bug report, from a prompt or from a caption such as "On the replica:". It also finds the
+// address behind a name such as "replica".
 
-// naming is what the text has said about its nodes so far.
+// naming is what the text of a bug report has said so far about the names and addresses of its nodes.
 type naming struct {
-	// caption is the latest caption. It is nil once a prompt or the name of a terminal has replaced it. captionAt is the index of its line.
+	// caption is the latest line of prose that mentions a node, such as "On the replica:". It is nil once a prompt or the name of a terminal has
+	// replaced it. captionAt is the index of its line.
 	caption   *caption
 	captionAt int
-	// followed is set once a command has gone to the caption's node.
+	// followed is set once a command has gone to the node that the latest caption names.
 	followed bool
 	// addrs has the addresses that the text has given to each name, in order. firstName has the first name that was given to each address.
 	addrs     map[string][]string
 	firstName map[string]string
 	// firstUse has, for each name that was used before its address was known, the place in the input of the first such use.
 	firstUse map[string]string
-	// unclear has the captions that were too doubtful to follow, where the next command does not show its node either. Each may get a note.
+	// unclear has the lines that mention a node, but not clearly enough to send the next command there, if that command does not show its node
+	// either. Each may get a note.
 	unclear []unclearCaption
 	// changesRoles is set once a command or an instruction has asked for a failover.
 	changesRoles bool
@@ -38,8 +41,8 @@ func newNaming() naming {
 	return naming{addrs: map[string][]string{}, firstName: map[string]string{}, firstUse: map[string]string{}}
 }
 
-// readCaption takes a line of prose as a possible caption, and reports whether the line says for sure where the next commands go. namesTerminal is
-// set if the line selects a terminal, as in "Terminal 2:".
+// readCaption reads a line of prose that may name a node, such as "On the replica:", and reports whether the line says for sure where the next
+// commands go. namesTerminal is set if the line selects a terminal, as in "Terminal 2:".
 func (r *textReader) readCaption(l line, namesTerminal bool) bool {
 	c := parseCaption(l.text)
 	if c != nil && namesTerminal && c.name+c.addr != "" {
@@ -92,7 +95,8 @@ func (r *textReader) nodeOf(own string) string {
 	return cmp.Or(c.addr, r.lookUp(where, c.name))
 }
 
-// passedBlock reports whether a code block without commands stands between the caption and the current line. The caption may be for that block.
+// passedBlock reports whether a code block without commands stands between the latest caption, such as "On the replica:", and the current line. The
+// caption may then be meant for that block.
 func (r *textReader) passedBlock() bool {
 	return slices.ContainsFunc(r.lines[r.captionAt:r.at], func(l line) bool {
 		return l.block > 0 && l.block != r.lines[r.at].block && l.block != r.lines[r.captionAt].block
@@ -169,8 +173,8 @@ func (r *textReader) resolveNames() {
 	}
 }
 
-// noteUnclearCaptions adds a note for each caption that was not followed. A caption before the first command gets no note if the input has only one
-// node, because the caption can only mean that node.
+// noteUnclearCaptions adds a note for each line that mentions a node, but was not taken to say where the next commands go. Such a line before the
+// first command gets no note if the input has only one node, because the line can only mean that node.
 func (r *textReader) noteUnclearCaptions() {
 	hasOneNode := r.firstListing() == nil && !slices.ContainsFunc(r.Actions, func(a *Action) bool { return a.Addr != r.Actions[0].Addr })
 	for _, c := range r.unclear {
@@ -214,7 +218,7 @@ func (r *textReader) candidatesFor(name string) (addrs []string, sure bool) {
 	return nil, addrs == nil || name == roleReplica && slices.Equal(addrs, []string{""})
 }
 
-// firstListing returns the members of the earliest listing of nodes, or nil.
+// firstListing returns the members of the earliest list of nodes in the text, such as the output of CLUSTER NODES, or nil.
 func (r *textReader) firstListing() []*reported.Member {
 	if len(r.Listings) > 0 {
 		return r.Listings[0].Members

@@ -18,7 +18,8 @@ type changedLines struct {
 	whyNot error
 }
 
-// begin returns the context in which to open the target.
+// begin builds the library that sets breakpoints, and returns the context in which to open the target so that it loads the
+// library.
 func (c *changedLines) begin(ctx context.Context, base *linecov.Base, dir *rundir.Dir) context.Context {
 	c.base = base
 	var path string
@@ -38,7 +39,7 @@ func (c *changedLines) arm(ctx context.Context) {
 	}
 }
 
-// drop is called instead of arm for a target that has coverage counters, and so needs no breakpoints.
+// drop turns the breakpoints off. It is called instead of arm for a target that has coverage counters, and so needs none.
 func (c *changedLines) drop() {
 	if c.set != nil {
 		c.set.Off()

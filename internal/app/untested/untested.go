@@ -30,10 +30,11 @@ import (
 
 // Options say what to look for. The zero value looks for nothing.
 type Options struct {
-	// Coverage and Since are --coverage and --changed-since.
+	// Coverage (--coverage) measures which of the target's lines run. Since (--changed-since) is a git revision, since which the changed lines are
+	// checked.
 	Coverage bool
 	Since    string
-	// ListsNames lists the commands and directives even without coverage.
+	// ListsNames lists the commands and directives that no case reaches, even if coverage is not measured.
 	ListsNames bool
 	// FailUnreached fails a run in which the target has accepted no call of a new command or directive.
 	FailUnreached bool
@@ -87,7 +88,7 @@ func Begin(ctx context.Context, o Options, base *linecov.Base) (_ context.Contex
 	return counters.With(ctx, u.store), u, nil
 }
 
-// Close removes the counters and the breakpoints.
+// Close removes the directory with the coverage counters and the breakpoints.
 func (u *Search) Close() error {
 	if u.dir == nil {
 		return nil
@@ -104,8 +105,8 @@ func (u *Search) Breakpoints() *breakpoints.Set { return u.lines.set }
 // HasCounters reports whether the coverage of the cases is measured.
 func (u *Search) HasCounters() bool { return u.store != nil }
 
-// Check is called before the first case, and returns an error if the target's coverage cannot be measured. It inspects the servers that ran while the
-// target was opened, and arms the breakpoints if they take the place of counters.
+// Check is called before the first case, and returns an error if the target's coverage cannot be measured. It inspects the server processes that
+// ran while the target was opened, and arms the breakpoints if the target has no coverage counters.
 func (u *Search) Check(ctx context.Context, target oracle.Driver) error {
 	if u.store == nil {
 		u.lines.arm(ctx)
@@ -125,7 +126,7 @@ func (u *Search) Check(ctx context.Context, target oracle.Driver) error {
 	return exit.Prefixed(u.flag()+": "+target.Identity().Short(), err)
 }
 
-// WithHits adds what the breakpoints have seen to found, which may be nil. It is called after the last server has run.
+// WithHits adds to found, which may be nil, which changed lines have run according to the breakpoints. It is called after the last server has run.
 func (u *Search) WithHits(found *evidence.Untested) *evidence.Untested {
 	if coverage := u.lines.coverage(); coverage != nil {
 		found = cmp.Or(found, &evidence.Untested{})
@@ -134,7 +135,8 @@ func (u *Search) WithHits(found *evidence.Untested) *evidence.Untested {
 	return found
 }
 
-// Find is called after the cases. It returns nil if there is nothing to look for, or if the run was interrupted.
+// Find returns the lines, commands and directives that the cases have left untested. It is called after the cases. It returns nil if there is
+// nothing to look for, or if the run was interrupted.
 func (u *Search) Find(ctx context.Context, s *gate.Suite, selected []*scenario.Case, results []*verdict.Result,
 	dir *evidence.Run,
 ) (*evidence.Untested, error) {

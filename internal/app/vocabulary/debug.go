@@ -25,8 +25,8 @@ func debugNamesOf(do session) (names []string) {
 	return names
 }
 
-// debugRows returns the rows for the subcommands that either build lists. A subcommand that debug.txt lacks is held back, because it might harm the
-// server.
+// debugRows returns the rows of a sheet for the DEBUG subcommands that either build lists. A subcommand that debug.txt lacks is not sent, because
+// it might harm the server.
 func debugRows(both [2]tables) (rows []*matrix.Row) {
 	known, err := matrix.ParseRows(debugText)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 //go:embed samples.txt
 var samplesText string
 
-// sample is a paragraph of samples.txt.
+// sample is a small value of one type and encoding, with the commands that build it. It is a paragraph of samples.txt.
 type sample struct {
 	name, valueType string
 	commands        [][]string
@@ -40,7 +40,7 @@ var samples = sync.OnceValue(func() (all []sample) {
 	return all
 })
 
-// settings returns the steps that give a sheet's node the settings of the sample.
+// settings returns the sample's CONFIG commands as steps, which a sheet sends to its node before it restores the sample.
 func (s sample) settings() (steps string) {
 	for _, command := range s.commands {
 		if command[0] == "CONFIG" {
@@ -59,7 +59,7 @@ func payloadsOf(ctx context.Context, d oracle.Driver) map[string]payload.Payload
 	ctx = register.Probing(ctx, "the probe of payloads", func(ctx context.Context, d oracle.Driver) { payloadsOf(ctx, d) })
 	n, err := d.Start(ctx, standalone)
 	if err != nil {
-		return nil // the other build may have them
+		return nil // the other build may still supply the payloads
 	}
 	defer func() { _ = n.Stop() }() // the driver's Close reports a node that is left over
 	do, found := sessionOf(ctx, n), map[string]payload.Payload{}
@@ -82,7 +82,7 @@ func (s sample) isRefused(replies []resp.Value) bool {
 	return false
 }
 
-// fixedTime, in milliseconds, replaces the times at which a sample was made.
+// fixedTime, in milliseconds, replaces the timestamps in a sample's DUMP payload, so that the payload is the same in each run.
 const fixedTime = 1_700_000_000_000
 
 // steady removes from the body of a sample's payload what depends on the clock or on the order of a hash table, so that each run sends the same
@@ -100,9 +100,9 @@ func steady(body string, now time.Time) string {
 	return string(b)
 }
 
-// rows returns the rows of a sample: checked for a server that validates payloads, and unchecked for a server that does not. Each distinct payload of
-// the two builds has a row in both lists. A row's first call restores the intact payload, and its other calls restore damaged copies. All payloads
-// get the older of the builds' RDB versions, which both accept.
+// rows returns the rows of a sheet that RESTORE a sample: checked for a server that validates payloads, and unchecked for a server that does not.
+// Each distinct payload of the two builds has a row in both lists. A row's first call restores the intact payload, and its other calls restore
+// damaged copies. All payloads get the older of the builds' RDB versions, which both accept.
 func (s sample) rows(both [2]tables) (checked, unchecked []*matrix.Row) {
 	var bodies []string
 	var versions []uint16

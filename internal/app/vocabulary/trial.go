@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// withoutFatal holds back the calls of a sheet that crash or hang the reference: it is [matrix.HoldFatal] with a trial on the reference. The target
-// has no say in what is held back.
+// withoutFatal returns a copy of a sheet that does not send the calls which crash or hang the reference. It finds them by trying the unsafe calls
+// on the reference first ([matrix.HoldFatal]). The target has no say in what is left out.
 func withoutFatal(ctx context.Context, reference oracle.Driver, sheet *scenario.Case) (*scenario.Case, error) {
 	t := &trial{ctx: ctx, driver: register.Unwatched(reference)} // crashes are expected here, and are no failures of the run
 	defer t.stop()
@@ -21,14 +21,15 @@ func withoutFatal(ctx context.Context, reference oracle.Driver, sheet *scenario.
 }
 
 const (
-	// trialTimeout is far below the limit of a step, so that a call which passes the trial is not taken for a hang later.
+	// trialTimeout is how long the reference gets to answer a call that is tried in advance. It is far below the limit of a step, so that a call
+	// which passes here is not taken for a hang later.
 	trialTimeout = time.Second
-	// maxFatal is the number of fatal calls after which the trial gives up on a reference that fails on nearly everything. The remaining calls are
-	// sent untried, and the judge rules on them.
+	// maxFatal is how many calls may crash or hang the reference before no more are tried in advance, because that reference fails on nearly
+	// everything. The remaining calls are sent untried, and the judge rules on them.
 	maxFatal = 200
 )
 
-// trial implements [matrix.Trial]. It replaces its node after each failure.
+// trial is a node of the reference on which unsafe calls are tried in advance ([matrix.Trial]). The node is replaced after each failure.
 type trial struct {
 	ctx      context.Context
 	driver   oracle.Driver
@@ -39,15 +40,16 @@ type trial struct {
 	fatal int
 }
 
-// Configure implements [matrix.Trial].
+// Configure sends a command that changes a setting, and keeps it for the nodes that start later. It implements [matrix.Trial].
 func (t *trial) Configure(command []string) {
 	t.settings = append(t.settings, command)
 	if t.conn != nil {
-		_, _ = t.conn.Do(command...) // the next call shows a failure
+		_, _ = t.conn.Do(command...) // if this fails, the next call shows it
 	}
 }
 
-// Survives implements [matrix.Trial]. A call that cannot be tried counts as survived, so that it is sent.
+// Survives reports whether send succeeds on the node, and implements [matrix.Trial]. A call that cannot be tried counts as survived, so that the
+// sheet sends it.
 func (t *trial) Survives(send func(*client.Conn) bool) bool {
 	if t.fatal == maxFatal || t.ctx.Err() != nil {
 		return true

@@ -13,15 +13,16 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// wrongText continues sheets.txt with the sheets about wrong counts, damaged payloads and debugging.
+// wrongText continues sheets.txt with the templates of the sheets that send wrong counts (such as numkeys), damaged DUMP payloads and debugging
+// commands.
 //
 //go:embed wrong.txt
 var wrongText string
 
-// wrongFormat is the first format of baselines that knows the sheets of wrong.txt.
+// wrongFormat is the first version of the baseline format that knows the sheets of wrong.txt.
 const wrongFormat = 9
 
-// addWrongKinds adds the rows of each kind that wrong.txt names.
+// addWrongKinds adds to kinds the sets of rows that the templates in wrong.txt refer to by name, such as "wrong-count" and "debug".
 func addWrongKinds(kinds map[string][]*matrix.Row, both [2]tables) {
 	_, kinds["wrong-count"] = countRows(both)
 	kinds["debug"] = debugRows(both)
@@ -30,7 +31,8 @@ func addWrongKinds(kinds map[string][]*matrix.Row, both [2]tables) {
 	}
 }
 
-// wrongVariants is [variantsOf] for a template of wrong.txt. ok is false for any other.
+// wrongVariants returns the sheets to generate from a template in wrong.txt, as [variantsOf] does for other templates. ok is false if the template
+// is not in wrong.txt.
 func wrongVariants(family string, both [2]tables, kinds map[string][]*matrix.Row) (out []variant, ok bool) {
 	switch family {
 	case "live_counts":
@@ -66,8 +68,8 @@ func wrongVariants(family string, both [2]tables, kinds map[string][]*matrix.Row
 	return out, true
 }
 
-// countRows returns a row of calls with wrong counts for each command that takes a count, such as numkeys, in either build. The plain rows leave the
-// node's situation as it is, and the other rows may change it.
+// countRows returns a row of calls with wrong counts for each command that takes a count, such as numkeys, in either build. The rows in plain leave
+// the node's cluster and connection state as it is, and those in others may change it.
 func countRows(both [2]tables) (plain, others []*matrix.Row) {
 	for _, name := range namesOf(both) {
 		var row *matrix.Row
@@ -96,8 +98,9 @@ func countRows(both [2]tables) (plain, others []*matrix.Row) {
 	return plain, others
 }
 
-// ExtendForTwoBuilds is [Extend], and also prepares the malformed inputs. The recorded sheets gain the rows with wrong counts, because a node reads
-// the count of keys to route a call, whatever its situation. The sheets of payloads hold back the payloads that the reference does not survive.
+// ExtendForTwoBuilds is [Extend], and also prepares the malformed inputs. The recorded sheets gain rows with wrong counts, such as numkeys, because
+// a node reads the count of keys to route a call, whatever the state of the slot and the connection. The sheets that RESTORE damaged payloads leave
+// out the payloads that the reference does not survive.
 func ExtendForTwoBuilds(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case {
 	cases = Extend(ctx, reference, target, cases)
 	if !startsBoth([2]oracle.Driver{reference, target}) {
@@ -107,11 +110,11 @@ func ExtendForTwoBuilds(ctx context.Context, reference, target oracle.Driver, ca
 	if slices.ContainsFunc(cases, endsInRow) {
 		counts, _ = countRows([2]tables{ask(ctx, reference, withCatalog), ask(ctx, target, withCatalog)})
 	}
-	prepared := slices.Clone(cases) // a case stays as it is if ctx ends before its trial
+	prepared := slices.Clone(cases) // a case stays as it is if ctx ends before its calls are tried
 	parallel.Repeat(ctx, len(cases), runtime.GOMAXPROCS(0), func(i int) bool {
 		switch c := cases[i]; {
 		case matrix.HasUnsafe(c):
-			if safe, err := withoutFatal(ctx, reference, c); err == nil { // otherwise the judge rules on each crash
+			if safe, err := withoutFatal(ctx, reference, c); err == nil { // after an error all calls are sent, and the judge rules on each crash
 				prepared[i] = safe
 			}
 		case endsInRow(c):
