@@ -29,8 +29,8 @@ var source string
 // Set has the breakpoints of one build. It is safe for concurrent use.
 type Set struct {
 	dir string
-	// off is set once servers are to start without the preloaded library that sets the breakpoints. The reference's copy of the set, from
-	// [Set.Inert], shares off with the target's. inert is set only in that copy.
+	// off is set once new servers must no longer preload the library that sets the breakpoints. The reference's copy of the set, from [Set.Inert],
+	// shares off with the target's. inert is set only in that copy.
 	off   *atomic.Bool
 	inert bool
 	// head, lines and original do not change after [Set.Arm]. original has, for each address of lines that lies in code, the byte that the breakpoint
@@ -38,15 +38,15 @@ type Set struct {
 	head     head
 	lines    []Line
 	original map[uint64]uint8
-	// watches numbers the tables of [Set.Watch].
+	// watches counts the calls of [Set.Watch], so that each gets its own file of breakpoints.
 	watches atomic.Uint32
-	// trials has the paths of the tables that [Set.Cause] has used. caused has the failures that Cause has blamed on the breakpoints, and harm
-	// describes the first of those failures.
+	// trials has the paths of the breakpoint files that [Set.Cause] has used for its reruns. caused has the failures that Cause has blamed on the
+	// breakpoints, and harm describes the first of those failures.
 	trials, caused sync.Map
 	harm           atomic.Pointer[error]
 
 	mu sync.Mutex
-	// watched has the hits of the watches that have ended, and watchedServers counts their servers.
+	// watched has the addresses that were hit under each [Watch] that has ended, and watchedServers counts the servers of those watches.
 	watched        map[uint64]bool
 	watchedServers int
 }
@@ -59,7 +59,7 @@ type Line struct {
 	LeadsTo []int
 }
 
-// New compiles the library into dir, which must be private, empty and an absolute path.
+// New compiles the library that servers preload to get breakpoints into dir, which must be private, empty and an absolute path.
 func New(ctx context.Context, dir string) (*Set, error) {
 	switch {
 	case runtime.GOOS != "linux" || runtime.GOARCH != "amd64":
@@ -105,7 +105,7 @@ func With(ctx context.Context, s *Set) context.Context {
 	})
 }
 
-// In returns the set of a context, or nil.
+// In returns the breakpoints that [With] has put into ctx, or nil.
 func In(ctx context.Context) *Set {
 	s, _ := runenv.Of(ctx).Breakpoints.(*Set)
 	return s
@@ -141,7 +141,7 @@ func extend(env []string, name, last string) string {
 	return name + "=" + last
 }
 
-// Off keeps the library out of the servers that start from now on.
+// Off turns the breakpoints off: servers that start from now on do not preload the library that sets them.
 func (s *Set) Off() { s.off.Store(true) }
 
 // code matches a line of /proc/self/maps that has a file's code.
@@ -169,7 +169,7 @@ func (s *Set) hasFailedTrial(program string) bool {
 
 // mappings returns the copy of /proc/self/maps that the library has saved for each process so far.
 func (s *Set) mappings() (texts []string) {
-	entries, _ := os.ReadDir(s.dir) // what cannot be read names no program
+	entries, _ := os.ReadDir(s.dir) // an unreadable directory or file is skipped
 	for _, e := range entries {
 		if strings.Contains(e.Name(), ".maps-") {
 			text, _ := os.ReadFile(filepath.Join(s.dir, e.Name()))

@@ -15,7 +15,7 @@ import (
 // A table is a file with breakpoints, which servers map into memory and in which they mark their hits. slotdiff can therefore read the hits at any
 // time, even between two steps of a running server.
 
-// head and breakpoint have the layout that preload/breakpoint.c reads.
+// head is the header of a breakpoint file, and breakpoint is one of its records. Both have the layout that preload/breakpoint.c reads.
 type (
 	head struct {
 		Breakpoints, Headers, Armed, Step uint32
@@ -31,11 +31,11 @@ type (
 
 const trapByte = 0xcc
 
-// emptyTable is the number of an empty file, with which the library does nothing.
+// emptyTable is the number of an empty breakpoint file. A server that gets it loads the library, but has no breakpoints.
 const emptyTable = math.MaxUint32
 
-// table returns the path of a watch's table. Unwatched servers share table 0. All paths have the same length, because a path goes into a server's
-// environment, whose size moves the server's stack.
+// table returns the path of the breakpoint file with this number. Each [Watch] has its own file, and all other servers share number 0. All paths
+// have the same length, because a path goes into a server's environment, whose size moves the server's stack.
 func (s *Set) table(number uint32) string {
 	return filepath.Join(s.dir, fmt.Sprintf("table-%08x", number))
 }
@@ -86,7 +86,7 @@ func (s *Set) Lines() []Line {
 	return s.lines
 }
 
-// encode returns a table without hits.
+// encode returns the contents of a breakpoint file for these addresses, with no hits yet.
 func (s *Set) encode(addresses []uint64) []byte {
 	var list []breakpoint
 	for _, address := range slices.Compact(slices.Sorted(slices.Values(addresses))) {
@@ -127,7 +127,7 @@ func (s *Set) Hits() (hit map[uint64]bool, servers int, _ error) {
 	return hit, servers + s.watchedServers, nil
 }
 
-// readTable returns the step at which each address was first hit, and how many servers have had the table.
+// readTable reads a breakpoint file. It returns the step at which each address was first hit, and how many servers have loaded the file.
 func readTable(path string) (steps map[uint64]int, servers int, _ error) {
 	data, err := os.ReadFile(path)
 	if err != nil {

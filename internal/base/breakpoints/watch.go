@@ -10,8 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
-// Watch finds out which lines the servers of one run execute, and during which of the run's steps. A watch's hits also count for the set that it
-// belongs to.
+// Watch finds out which lines the servers of one run execute, and during which of the run's steps. Its hits also count in [Set.Hits].
 type Watch struct {
 	set   *Set
 	lines []int

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 )
 
-// Notice is what the user is told.
+// Notice is the message that tells the user that slotdiff itself has a bug.
 const Notice = "this is a bug in slotdiff, not in your server; please report it with the stack above. The results so far are kept"
 
 // Panic is a recovered panic. A goroutine may panic with it again, to pass on the stack of another goroutine.

@@ -18,7 +18,7 @@ import (
 // and a copy of the Go runtime's crash report.
 const variable = "SLOTDIFF_SUPERVISOR"
 
-// Ending says how the worker has ended.
+// Ending says how the worker, the child process that runs the command, has ended.
 type Ending struct {
 	Code int
 	// Crashed is set if the Go runtime has ended the worker, and has printed why.
@@ -120,7 +120,7 @@ func work(fd int) {
 	syscall.CloseOnExec(fd)
 	link := os.NewFile(uintptr(fd), "supervisor")
 	supervisor.Store(link)
-	_ = debug.SetCrashOutput(link, debug.CrashOptions{}) // without it, a crash keeps Go's exit code
+	_ = debug.SetCrashOutput(link, debug.CrashOptions{}) // if this fails, a crash keeps Go's own exit code
 	go func() {
 		if _, err := io.Copy(io.Discard, link); err == nil { // the supervisor writes nothing, so this returns when it is gone
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)

@@ -15,9 +15,9 @@ const DefaultVersion = "8.6.3"
 // change when a patch release appears.
 type Reference struct {
 	Product, Version string
-	// Recorded is set if the release's answers are built in.
+	// Recorded is set if slotdiff has the release's recorded answers built in.
 	Recorded bool
-	// Debian lists the suites in which the release was last seen, as of late 2026.
+	// Debian lists the Debian suites, such as trixie, in which the release was last seen, as of late 2026.
 	Debian []string
 	// DebianVersion is the prefix of the versions that the Debian suites are expected to have. If it is empty, the prefix is the series.
 	DebianVersion string

@@ -9,7 +9,7 @@ import (
 
 // The types of Env's fields are declared here, because the packages that implement them import runenv, and so cannot be imported by it.
 
-// Clock is virtual time.
+// Clock is a virtual clock, which slotdiff advances for the servers and for its own tasks.
 type Clock interface {
 	Now() time.Time
 	// RunUntil lets the servers and the other tasks run until done is true. It returns false if the limit comes first.
@@ -18,8 +18,8 @@ type Clock interface {
 	Go(func())
 }
 
-// Scheduler takes over a server that the process driver starts. Such a server runs only when it is given a turn, and has no real port, so the driver
-// never connects to it. The driver still owns the server's process, files and log.
+// Scheduler runs a server in virtual time, once the process driver has started it. Such a server runs only when the scheduler lets it, and has no
+// real port, so the driver never connects to it. The driver still owns the server's process, files and log.
 type Scheduler interface {
 	// Env returns the server's environment, given the one that it would have had.
 	Env(usual []string) []string
@@ -33,7 +33,7 @@ type LoadMeter interface {
 	Lost() time.Duration
 }
 
-// WaitList has the waits that are under way. It is a *slowdown.Waits.
+// WaitList lists what slotdiff is currently waiting for, so that a progress line can show it. It is a *slowdown.Waits.
 type WaitList interface {
 	// Begin lists a wait until end is called. what completes the phrase "waiting for ..." in a progress line.
 	Begin(what string) (end func())
@@ -46,29 +46,29 @@ type TLS struct {
 	Stalls bool
 }
 
-// Counters is what a driver needs of a *counters.Store.
+// Counters collects the code coverage counters of servers. It is what a driver needs of a *counters.Store.
 type Counters interface {
 	// Env returns the variables that make a process write its counters to the store when it exits.
 	Env() []string
-	// Save adds the counters of a running process, and reports whether it has any.
+	// Save adds the coverage counters of a running process to the store, and reports whether the process has any.
 	Save(pid int) bool
-	// Ended records that a server has ended.
+	// Ended records that a server has ended, and what became of its coverage counters.
 	Ended(CountersFate)
-	// Collect adds up the files of the processes that have exited.
+	// Collect adds up the coverage files of the processes that have exited.
 	Collect()
 }
 
-// CountersFate says what became of a server's counters.
+// CountersFate says what became of a server's coverage counters when the server ended.
 type CountersFate int
 
-// The fates.
+// The values of [CountersFate].
 const (
 	CountersKept    CountersFate = iota // they were saved, or the server wrote them
 	CountersCrashed                     // the server crashed, and so wrote none
 	CountersLost                        // the counters are missing for any other reason
 )
 
-// Breakpoints is what a driver needs of a *breakpoints.Set.
+// Breakpoints gives servers the breakpoints on their changed lines. It is what a driver needs of a *breakpoints.Set.
 type Breakpoints interface {
 	// Env returns the environment of a server that starts in ctx, given its usual one.
 	Env(ctx context.Context, usual []string) []string

@@ -20,7 +20,7 @@ type Env struct {
 	ClockChoice string
 	// Clock is the servers' virtual time, or nil for real time (clock.With).
 	Clock Clock
-	// Scheduler takes over the server that starts next. It is nil in real time (clock.WithScheduler).
+	// Scheduler runs the server that starts next in virtual time. It is nil in real time (clock.WithScheduler).
 	Scheduler Scheduler
 	// Simulated is set if slotdiff's own time is not the machine's, as in testing/synctest. The machine's load is then ignored (resources.Simulated).
 	Simulated bool

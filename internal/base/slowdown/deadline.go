@@ -12,10 +12,10 @@ import (
 type Deadline struct {
 	end   time.Time
 	meter runenv.LoadMeter // nil if the deadline does not move
-	lost  time.Duration    // what the meter showed at the start
+	lost  time.Duration    // the time that the meter had counted as lost when the wait began
 }
 
-// After returns the deadline that is d from now on an idle machine. It does not apply [Limit].
+// After returns the deadline that is d from now on an idle machine. Unlike [Limit], it does not stretch d by the run's slowdown factor.
 func After(ctx context.Context, d time.Duration) Deadline {
 	out := Deadline{end: time.Now().Add(d), meter: runenv.Of(ctx).Load}
 	if out.meter != nil {

@@ -16,11 +16,11 @@ import (
 const (
 	// sampleEvery is how often the load is read.
 	sampleEvery = 50 * time.Millisecond
-	// maxLoad bounds the load that counts, so that every wait ends.
+	// maxLoad is the largest factor by which the machine's load can stretch a wait, so that every wait ends.
 	maxLoad = 10
 )
 
-// meter sums up the time that a busy machine has kept from a process that was ready to run.
+// meter sums up the time for which a process was ready to run, but got no processor on a busy machine.
 type meter struct{ lost atomic.Int64 }
 
 // Lost implements [runenv.LoadMeter].
@@ -65,13 +65,13 @@ func lostIn(elapsed time.Duration, load float64) time.Duration {
 
 // machineLoad returns the number of threads per processor that are ready to run. It returns 0 on a system without Linux's /proc.
 func machineLoad() float64 {
-	text, _ := os.ReadFile("/proc/loadavg") // the scan fails without it
+	text, _ := os.ReadFile("/proc/loadavg") // without the file, the scan below fails
 	var average string
 	var ready int
 	if _, err := fmt.Sscanf(string(text), "%s %s %s %d/", &average, &average, &average, &ready); err != nil {
 		return 0
 	}
-	return float64(ready-1) / float64(processors()) // without the thread that asks
+	return float64(ready-1) / float64(processors()) // minus the thread that is reading the file
 }
 
 // processors counts the processors of the whole machine, not only those that this process may use, because /proc/loadavg counts the threads of the

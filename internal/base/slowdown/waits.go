@@ -8,7 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
-// Waits has the waits that are under way. The zero value is empty, and it is safe for concurrent use.
+// Waits lists what slotdiff is currently waiting for, so that a progress line can show it. The zero value is empty, and it is safe for concurrent
+// use.
 type Waits struct {
 	mu    sync.Mutex
 	waits []*string // the oldest first

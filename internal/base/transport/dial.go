@@ -24,7 +24,8 @@ func WithDialer(ctx context.Context, f Dialer) context.Context {
 // DialerIn returns what [WithDialer] has set, or nil.
 func DialerIn(ctx context.Context) Dialer { return runenv.Of(ctx).Dialer }
 
-// Simulated is a connection that cannot keep deadlines in real time, and that no other goroutine may close.
+// Simulated is a connection without a socket, in a simulation. It cannot keep deadlines in real time, and no other goroutine may close
+// it.
 type Simulated interface {
 	// Bind makes the connection's reads end when ctx ends. A read that has any deadline ends after timeout instead of at that deadline.
 	Bind(ctx context.Context, timeout time.Duration)
