@@ -7,7 +7,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// Row is one row of the table. Its Plan applies to every situation whose four values are all in the row's lists. A nil list stands for all values.
+// Row is one row of the table that says how triage confirms a failure. Its Plan applies to every [Situation] whose four values are all in the
+// row's lists. A nil list stands for all values.
 type Row struct {
 	Inputs     []Input
 	References []refkind.Kind
@@ -22,10 +23,10 @@ func (r Row) covers(s Situation) bool {
 
 func allows[T comparable](values []T, v T) bool { return values == nil || slices.Contains(values, v) }
 
-// Rows returns the table. The caller must not change it.
+// Rows returns the table that says how triage confirms a failure. The caller must not change it.
 func Rows() []Row { return table }
 
-// Plan returns the plan in the situation's row.
+// Plan returns how triage confirms a failure in the situation s.
 func (s Situation) Plan() Plan {
 	for _, r := range table {
 		if r.covers(s) {

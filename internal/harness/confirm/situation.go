@@ -8,7 +8,7 @@ package confirm
 
 import "github.com/slotdiff/slotdiff/internal/harness/refkind"
 
-// Situation is all that the policy depends on.
+// Situation is all that decides how triage confirms a failure: the kinds of input, reference and clock, and what the input has shown.
 type Situation struct {
 	Input     Input
 	Reference refkind.Kind
@@ -19,7 +19,8 @@ type Situation struct {
 // Input is the kind of input that is rerun. The kind decides what a run costs, and whether a run repeats the timing of the last one.
 type Input int
 
-// The inputs. A candidate's case is a NewCase first, then a Case, and a RuledCase after its reduction.
+// The kinds of input. The case that an engine writes for a suspected failure is a NewCase first, a Case once it has failed, and a RuledCase after
+// its reduction.
 const (
 	NewCase         Input = iota // a case that has not run yet: the engine saw the failure in its own run
 	Case                         // a case that has failed, and the question is which side is to blame
@@ -43,10 +44,10 @@ func (in Input) String() string {
 	}[in]
 }
 
-// Clock is the time in which an input runs.
+// Clock says whether an input runs in real or in virtual time.
 type Clock int
 
-// The clocks.
+// The values of [Clock].
 const (
 	Real    Clock = iota
 	Virtual       // a run repeats exactly, and another seed exercises other races
@@ -58,7 +59,7 @@ func (c Clock) String() string { return [...]string{Real: "real", Virtual: "virt
 // Class says what an input has shown.
 type Class int
 
-// The classes.
+// The values of [Class].
 const (
 	Failure     Class = iota // the target has crashed, or broken a check that no timing excuses
 	Hang                     // the target has stopped answering

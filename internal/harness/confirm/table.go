@@ -2,7 +2,7 @@ package confirm
 
 import "github.com/slotdiff/slotdiff/internal/harness/refkind"
 
-// These lists are the values of the table's cells. A nil list matches everything.
+// These lists are the conditions that the rows of the table below use. A nil list matches everything.
 var (
 	anyReference []refkind.Kind
 	notLive      = of(refkind.None, refkind.Recorded)
@@ -27,7 +27,8 @@ const (
 	// UsualRound is how many reruns a round has, unless a campaign chooses another number: three is the least number that tells apart a failure that
 	// repeats always, mostly and seldom.
 	UsualRound = 3
-	// slowReplays and quickReplays limit the replays of a stall. The limits are counts, not times, so that a busy machine reaches the same verdict.
+	// slowReplays and quickReplays limit the reruns of a stream in which the target left a command unanswered. quickReplays is for a stall behind a
+	// blocking command, which shows within a second. The limits are counts, not times, so that a busy machine reaches the same verdict.
 	slowReplays, quickReplays = 8, 32
 )
 
@@ -58,7 +59,8 @@ var table = []Row{
 	{of(Packets), notBuild, anyClock, of(Difference), Plan{Reruns: Both, Test: Rounds, Round: UsualRound, Controls: true}},
 	{of(Packets), anyReference, anyClock, of(OfReference), Plan{}},
 
-	// The question is whether the reference stalls too. Quick replays go on until it is unlikely that only the target has stalled by chance.
+	// The target has left a command unanswered, and the question is whether the reference does so too. Behind a blocking command, reruns are quick,
+	// so they go on until it is unlikely that only the target has stalled by chance.
 	{of(Commands), anyReference, anyClock, anyClass, Plan{Reruns: Both, Test: OneHit, Limit: slowReplays}},
 	{of(BlockedCommands), anyReference, anyClock, anyClass, Plan{Reruns: Both, Test: Rates, Round: 1, Limit: quickReplays}},
 
@@ -67,14 +69,14 @@ var table = []Row{
 	{of(Trace, Schedule), notLive, virtualTime, of(Difference), Plan{Reruns: Target, Test: Rounds, SharedRunSettles: true}},
 	{of(Trace, Schedule), otherBuild, anyClock, of(OfReference), Plan{}},
 
-	// A run in virtual time repeats exactly, and so needs no rates. Under the same seed, the reference may miss a race that both sides have, so the
-	// reference's runs get other seeds.
+	// A run in virtual time repeats exactly, so there is no need to compare how often each side fails. Under the same seed, the reference may miss
+	// a race that both sides have, so the reference's runs get other seeds.
 	{of(Trace), trusted, realTime, anyClass, Plan{Reruns: Target, Test: Rounds, Controls: true, SharedRunSettles: true}},
 	{of(Trace), trusted, virtualTime, anyClass, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, SharedRunSettles: true}},
 	{of(Trace), otherBuild, realTime, ofTarget, Plan{Reruns: Both, Test: Rates, Sights: true}},
 	{of(Trace), otherBuild, virtualTime, ofTarget, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, RatesInDoubt: true}},
 
-	// The load decides the timing of a schedule in real time, so both sides run together.
+	// In real time, the machine's load decides the timing of a schedule, so both sides rerun it at the same time.
 	{of(Schedule), trusted, realTime, anyClass, Plan{Reruns: Both, Test: Rounds, SharedRunSettles: true}},
 	{of(Schedule), trusted, virtualTime, notDifference, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, SharedRunSettles: true}},
 	{of(Schedule), trusted, virtualTime, of(Difference), Plan{Reruns: Both, Test: Rounds, Reseeds: true, SharedRunSettles: true}},
@@ -82,7 +84,8 @@ var table = []Row{
 	{of(Schedule), otherBuild, virtualTime, failureOrHang, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, RatesInDoubt: true}},
 	{of(Schedule), otherBuild, virtualTime, of(Difference), Plan{Reruns: Both, Test: Rates, Reseeds: true}},
 
-	// A stall may be caused by the library for virtual time, and each stall takes seconds. Only another build can show that the target is to blame.
+	// A stall may be caused by slotdiff's own preloaded library for virtual time, and each stall takes seconds. Only another build can show that
+	// the target is to blame.
 	{of(Stalled), notBuild, anyClock, anyClass, Plan{Reruns: Target, Test: OneHit, RealTimeFirst: true}},
 	{of(Stalled), otherBuild, virtualTime, anyClass, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, RealTimeFirst: true, RatesInDoubt: true}},
 	{of(Stalled), otherBuild, realTime, anyClass, Plan{Reruns: Both, Test: Rates, Sights: true}},

@@ -10,8 +10,8 @@ import (
 
 // Only the target has breakpoints on its changed lines, so a failure that the breakpoints cause would look like a new bug of the target.
 
-// CausedByBreakpoints reruns the input of a failure with and without breakpoints. If the failure shows only with them, it returns a trial that blames
-// nobody. Otherwise ok is false, and the caller must try the observation as usual.
+// CausedByBreakpoints reruns the input of a failure with and without breakpoints. If the failure shows only with them, it returns a trial that
+// blames nobody. Otherwise ok is false, and the caller must judge the failure as usual.
 func CausedByBreakpoints(ctx context.Context, in Input, o Observation) (_ Trial, ok bool) {
 	want := o.Seen.Target.Failure
 	shows := func(ctx context.Context) bool {

@@ -15,8 +15,8 @@ import (
 
 // Case has the functions that rerun a case, so that the judge can rule on what it showed.
 type Case struct {
-	// Retries is the user's limit on the reruns that confirm a failure (--retries). Two builds get as many reruns as their statistical test needs. If
-	// Retries is zero, the case is not rerun, and only the side that is not accused runs again, alone.
+	// Retries is the user's limit on the reruns that confirm a failure (--retries). Two builds get as many reruns as their statistical test needs.
+	// If Retries is zero, the case is not rerun, and only the side that has not gone wrong runs again, alone.
 	Retries int
 	// Parallel is how many further runs may go on at once.
 	Parallel int
@@ -33,19 +33,19 @@ type Case struct {
 	// Awaits reports whether the step on a line repeats a query until it gets the expected answer, and Sends whether it is a command
 	// with its reply. Both may be nil.
 	Awaits, Sends func(line int) bool
-	// FromTables reports whether the step on a line is a row that a live server has added to a sheet. No recording shows that such a row is stable,
-	// and no other step depends on it. It may be nil.
+	// FromTables reports whether the step on a line is a row that was added to a sheet for a command or a directive that a live server lists. No
+	// recording shows that such a row is stable, and no other step depends on it. It may be nil.
 	FromTables func(line int) bool
 	// Pair is nil unless the sides are two builds. With two builds, every step that did not pass gets a ruling, not only the first.
 	Pair *Pair
 	// Confirmed reports whether another case has already confirmed the cause with this key, which saves a trial. It may be nil.
 	Confirmed func(key string) bool
-	// Register holds the failures of the whole run. It may be zero.
+	// Register records the crashes, hangs and broken invariants of the whole run. It may be zero.
 	Register register.Register
 
 	reruns, references, targets pool
 	trials                      outcome.Trials
-	failed                      bool               // an observation counts against the target
+	failed                      bool               // a step of the case already counts against the target
 	masks                       map[int]noise.Mask // the noise that is masked in all runs of the case, by line
 }
 
@@ -65,7 +65,7 @@ type Pair struct {
 	Omit func(ctx context.Context, lines []int, before bool) *verdict.Result
 }
 
-// NotPassed reports whether a result needs a ruling.
+// NotPassed reports whether a result has failed or is inconclusive, and so needs the judge's ruling.
 func NotPassed(r *verdict.Result) bool {
 	return r.Verdict == verdict.Fail || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault || r.SetupFailed() && r.FailsAsNotRun()
 }
@@ -74,13 +74,13 @@ func NotPassed(r *verdict.Result) bool {
 type observation struct {
 	run  *verdict.Result
 	step *verdict.Step
-	// ruled is empty until the judge has ruled.
+	// ruled is the outcome that excuses the step or leaves it open. It is empty until the judge has ruled.
 	ruled outcome.Outcome
 	tally Tally
 }
 
-// place returns a key that is equal for all observations that one ruling covers: the side and the signature of a failure, or else the verdict and the
-// line.
+// place returns a key that is equal for all failed steps that one ruling covers. For a failure, the key is the side and the failure's signature.
+// Otherwise it is the verdict and the line.
 func (o observation) place() string {
 	for _, side := range []verdict.Source{verdict.Target, verdict.Oracle} {
 		if f := o.failure(side); f.step != nil {
@@ -143,8 +143,8 @@ func (c *Case) decide(ctx context.Context, first *verdict.Result) *verdict.Resul
 	return res
 }
 
-// ruleOnRuns rules on the observations of each run, including the reruns that the trials add. It returns the first run with an observation that is not
-// excused, or else the result of [Case.excuse].
+// ruleOnRuns rules on the steps that did not pass in each run, including the reruns that the trials add. It returns the first run with such a step
+// that is not excused, or else the result of [Case.excuse].
 func (c *Case) ruleOnRuns(ctx context.Context) *verdict.Result {
 	rulings := map[string]observation{}
 	var excused []observation
@@ -187,7 +187,7 @@ func (c *Case) ruleOnRuns(ctx context.Context) *verdict.Result {
 	}
 }
 
-// uphold returns the run of an observation that is not excused, with the trial's counts added. A crash of the target fails the case even if the
+// uphold returns the run of a failed step that nothing excuses, with the trial's counts added. A crash of the target fails the case even if the
 // reference failed in another way at the same step.
 func uphold(o observation) *verdict.Result {
 	if o.failure(verdict.Target).step != nil && o.step.Verdict == verdict.OracleFault {
@@ -201,8 +201,8 @@ func uphold(o observation) *verdict.Result {
 	return o.run
 }
 
-// rule tries one observation, and returns the outcome that excuses it or leaves it open, such as inherited or unconfirmed. It returns "" if the step
-// keeps its verdict.
+// rule runs the trial for one step that did not pass, and returns the outcome that excuses the step or leaves it open, such as inherited or
+// unconfirmed. It returns "" if the step keeps its verdict.
 func (c *Case) rule(ctx context.Context, o observation) (outcome.Outcome, Tally) {
 	st, target, reference := o.step, o.failure(verdict.Target), o.failure(verdict.Oracle)
 	switch {
@@ -222,14 +222,14 @@ func (c *Case) rule(ctx context.Context, o observation) (outcome.Outcome, Tally)
 		return outcome.Retried, t
 	case !bothAnswered(st) || ctx.Err() != nil:
 		return "", t
-	case slices.Equal(st.Oracle.Lines, st.Target.Lines): // the reference is not what was recorded
+	case slices.Equal(st.Oracle.Lines, st.Target.Lines): // both sides agree, and differ only from the recording
 		return outcome.Inherited, t
 	default:
 		return outcome.Fixed, t
 	}
 }
 
-// confirmedElsewhere reports whether an observation needs no trial, because other cases have confirmed each of its causes that no baseline accepts.
+// confirmedElsewhere reports whether a failed step needs no trial, because other cases have confirmed each of its causes that no baseline accepts.
 func (c *Case) confirmedElsewhere(o observation) (confirmed bool) {
 	if o.failure(verdict.Oracle).step != nil {
 		return false

@@ -19,8 +19,8 @@ func (c *Case) isFromTables(st *verdict.Step) bool {
 	return c.FromTables != nil && c.FromTables(st.Line)
 }
 
-// showsAgain returns a function that reports whether a rerun confirms the observation. Usually the same step must go wrong again. If the case is known
-// to be stable on the reference, any step that fails in the target will do.
+// showsAgain returns a function that reports whether a rerun confirms that a step goes wrong. Usually the same step must go wrong again. If the
+// case is known to be stable on the reference, any step that fails in the target will do.
 func (c *Case) showsAgain(o observation) func(*verdict.Result) bool {
 	if !c.needsControl(o.step) {
 		return failed
@@ -55,8 +55,8 @@ func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verd
 	return c.outcomeOf(o, t), t
 }
 
-// outcomeOf returns the outcome of an observation that the reference does not explain: late, rare or unconfirmed. It returns "" if the observation
-// counts against the target. Against an authority, an observation also counts if the deadline cut its retries short.
+// outcomeOf returns the outcome of a failed step that the reference does not explain: late, rare or unconfirmed. It returns "" if the step counts
+// against the target. Unless the sides are two builds, the step also counts if the deadline cut its retries short.
 func (c *Case) outcomeOf(o observation, t Tally) outcome.Outcome {
 	switch {
 	case t.OutOfTime && c.Pair != nil:
@@ -71,8 +71,8 @@ func (c *Case) outcomeOf(o observation, t Tally) outcome.Outcome {
 	return t.Doubt()
 }
 
-// tryAnswer runs the trial for a different answer, and returns its tally. A row of a sheet gets one trial for each cell that differs, and the most
-// serious ruling counts.
+// tryAnswer runs the trial for a different answer, and returns the ruling with its counts. A row of a sheet gets one trial for each cell that
+// differs, and the most serious ruling counts.
 func (c *Case) tryAnswer(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	line := o.step.Line
 	split := map[*verdict.Answer][][]string{}
@@ -116,11 +116,12 @@ func (c *Case) tryAnswer(ctx context.Context, o observation, shows func(*verdict
 	return c.keep(worst)
 }
 
-// aboutAnswer returns the question about a step's answer; the caller sets its read function. Between two builds, it takes as many reruns to excuse an
-// answer as noise as to confirm it, because only those reruns compare the fields that do not vary. A sheet is too slow for that, and gets fewer.
+// aboutAnswer returns the [question] for the trial of a different answer; the caller sets its read function. Between two builds, it takes as many
+// reruns to excuse an answer as noise as to confirm it, because only those reruns compare the fields that do not vary. A sheet is too slow for
+// that, and gets fewer.
 func (c *Case) aboutAnswer(o observation) question {
 	about := Observation{Class: c.answerClass(), MustReturn: c.onlyLate(o.step)}
-	about.Exact = c.Pair != nil && c.Retries == 0 // the learned mask then decides, in hideNoise
+	about.Exact = c.Pair != nil && c.Retries == 0 // without reruns, the mask that hideNoise learns decides
 	least := laterRound
 	if c.Pair != nil && c.Pair.Cells != nil {
 		least = roundSize
@@ -128,7 +129,7 @@ func (c *Case) aboutAnswer(o observation) question {
 	return question{Observation: about, policy: c.policy(least), control: verdict.Oracle}
 }
 
-// answerClass returns the class of a different answer. Against an authority, the answer only has to reproduce once.
+// answerClass says how much proof a different answer needs. Unless the sides are two builds, the answer only has to reproduce once.
 func (c *Case) answerClass() Class {
 	if c.Pair == nil {
 		return Broken
@@ -183,7 +184,7 @@ func (c *Case) hideNoise(line int) {
 	}
 }
 
-// hide applies a mask to the step on a line of a result, and names the step's differences again.
+// hide applies a mask to the step on a line of a result, and recomputes the step's verdict and causes.
 func (p *Pair) hide(res *verdict.Result, line int, mask noise.Mask) {
 	at := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Line == line })
 	if at < 0 || res.Steps[at].Faulty() || res.Steps[at].Verdict != verdict.Fail && res.Steps[at].Verdict != verdict.Known {
@@ -220,12 +221,13 @@ func (c *Case) mustBeStable(o observation) bool {
 	return c.Own && c.Pair == nil && o.step.Line != 0
 }
 
-// cutOffUnrefuted reports whether a trial ran out of time without clearing the target: it had a hit, or some of its retries had not run.
+// cutOffUnrefuted reports whether a trial ran out of time without clearing the target: a rerun had reproduced the problem, or some of its retries
+// had not run.
 func (c *Case) cutOffUnrefuted(t Tally) bool {
 	return t.OutOfTime && (t.Hits > 0 || t.Runs < max(1, c.Retries))
 }
 
-// neverRecurred reports whether an observation has failed to reproduce in as many reruns as the policy asks for.
+// neverRecurred reports whether a failure or a difference has failed to reproduce in as many reruns as the policy asks for.
 func (c *Case) neverRecurred(t Tally) bool {
 	return (t.Ruling == Rare || c.Pair == nil) && t.Hits == 0
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
-// maxOrigins limits the differing steps of a case whose effects on later steps are traced.
+// maxOrigins limits how many differing steps of a case [Case.traceEffects] examines for effects on later steps.
 const maxOrigins = 4
 
 // traceEffects finds the differences of a case that only follow from an earlier one, and sets their Origin, so that reports can group them. For

@@ -49,7 +49,8 @@ func SignatureOf(r *verdict.Result, st *verdict.Step, side verdict.Source) failu
 	return failure.Of(a.Fault, cmp.Or(r.Sides[side], new(verdict.Side)).NodeLogs[a.Fault.Node])
 }
 
-// StepOf returns [Shown].Step for a step of a case: its line. The checks at the end come after every line.
+// StepOf returns the position of a step in its case, for [Shown].Step. That is the step's line, and for the checks at the end a number above every
+// line.
 func StepOf(st *verdict.Step) int { return cmp.Or(st.Line, afterLastLine) }
 
 func answerOf(st *verdict.Step, side verdict.Source) *verdict.Answer {
@@ -83,15 +84,15 @@ func (o observation) failure(side verdict.Source) incident {
 	return first(failures(o.run, side), func(f incident) bool { return f.step == o.step })
 }
 
-// tryFailure runs the trial for a failure of the accused side. If a side fails several times in a rerun, the sample takes the failure with the
-// same signature, or else the one at the same step.
+// tryFailure runs the trial for the failure f of the side named by accused. If a side fails several times in a rerun, the failure with the same
+// signature counts, or else the one at the same step.
 func (c *Case) tryFailure(ctx context.Context, o observation, f incident, accused verdict.Source) Tally {
 	shown := func(r *verdict.Result, side verdict.Source) Shown {
 		got := find(r, side, f.Failure)
 		if got.step == nil {
 			got = first(failures(r, side), func(other incident) bool { return other.Step == f.Step })
 		}
-		if got.Failure.Crashed() && c.cells(got.step.Line, answerOf(got.step, side)) != nil { // each cell of a row is another input
+		if got.Failure.Crashed() && c.cells(got.step.Line, answerOf(got.step, side)) != nil { // each cell is a separate input
 			got.Answer = answerOf(got.step, side).Lines
 		}
 		got.Unfinished = got.step == nil && !reaches(r, side, f.Step)
@@ -106,11 +107,11 @@ func (c *Case) tryFailure(ctx context.Context, o observation, f incident, accuse
 	if accused == verdict.Oracle {
 		q.OfReference, q.MustReturn, q.control = true, true, verdict.Target
 	}
-	if o.step.Target == nil || f.Failure == failure.SetUp && c.Pair == nil { // an authority is set up as the case says
+	if o.step.Target == nil || f.Failure == failure.SetUp && c.Pair == nil { // a trusted reference is set up as written, so no need to run it
 		q.control = ""
 	}
 	q.read = func(r *verdict.Result) Sample {
-		// Against an authority, any failure of the accused side confirms another.
+		// Unless the sides are two builds, any failure of the same side in a rerun confirms the observed one.
 		hit := c.Pair == nil && q.accusedFails(r)
 		return Sample{Reference: shown(r, verdict.Oracle), Target: shown(r, verdict.Target), Hit: hit}
 	}
@@ -148,7 +149,7 @@ func (c *Case) ruleOnReference(ctx context.Context, o observation, f incident) (
 		return outcome.ReferenceStops, t
 	case f.Failure == failure.SetUp, t.vanished():
 		return outcome.Retried, t
-	case t.Ruling == Fixed && t.Controls == 0 && c.Target != nil: // the reference's failure has ended every rerun
+	case t.Ruling == Fixed && t.Controls == 0 && c.Target != nil: // the reference's failure has ended every rerun, so the target must run alone
 		c.targets.series(c.Target, nil)(ctx)
 		return outcome.Fixed, t
 	default:
@@ -164,12 +165,12 @@ func Urgent(r *verdict.Result) bool {
 		slices.ContainsFunc(failures(r, verdict.Target), certain) && r.Profile == profile.Unsafe
 }
 
-// serverFailed reports whether an answer, which may be nil, has a fault that is not the harness's own.
+// serverFailed reports whether an answer, which may be nil, has a crash, a hang or a broken invariant, as opposed to an error of the harness.
 func serverFailed(a *verdict.Answer) bool {
 	return a != nil && a.Fault != nil && a.Fault.Kind != verdict.FaultHarness
 }
 
-// accusedFails reports whether the accused side has gone wrong in a run, in whatever way.
+// accusedFails reports whether the side that is on trial has gone wrong in a run, in whatever way.
 func (q *question) accusedFails(r *verdict.Result) bool {
 	if q.OfReference {
 		return inconclusive(r)

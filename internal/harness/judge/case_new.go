@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// minStableRuns is the number of runs that must show a value for it to count as stable.
+// minStableRuns is the number of runs that must show a new difference before its value counts as stable.
 const minStableRuns = 2
 
 // confirmNew confirms the differences that a baseline update is about to write. It returns the run that got furthest, because a flaky set-up may
@@ -21,7 +21,7 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 	c.Retries = max(c.Retries, roundSize)
 	var confirmed []verdict.Cause
 	var dropped []observation
-	for next := 0; next < len(c.reruns.results); { // a trial appends further runs
+	for next := 0; next < len(c.reruns.results); { // the list grows, because a trial appends its reruns
 		run := c.reruns.results[next]
 		next++
 		for j := 0; j < len(run.Causes); j++ {
@@ -32,7 +32,8 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 			masks := len(c.masks)
 			shows := func(r *verdict.Result) bool { return indexOf(r.Causes, *v) >= 0 }
 			o := observation{run: run, step: stepAt(run, v.Line)}
-			// A difference that reproduces at once needs no more proof: the user reviews it. A missing feature has no step.
+			// A difference that reproduces at once needs no more proof, because the user reviews the baseline. A missing feature has no step to
+			// rerun.
 			again := func(r *verdict.Result) bool {
 				return shows(r) && (c.Pair == nil || slices.Equal(stepAt(r, v.Line).Want, o.step.Want))
 			}
@@ -76,8 +77,8 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 	return res
 }
 
-// mayBeRightByChance reports whether a difference from an authority is written to the baseline even if it does not reproduce. That holds for a reply
-// in another order: a target that answers in random order often hits the right one by chance.
+// mayBeRightByChance reports whether a difference from a trusted or recorded reference is written to the baseline even if it does not reproduce.
+// That holds for a reply in another order: a target that answers in random order often hits the right one by chance.
 func (c *Case) mayBeRightByChance(v *verdict.Cause) bool { return v.Reordered && c.Pair == nil }
 
 // indexOf returns the index of the cause that is the same difference as v, in the same step, or -1. The values in the answers may differ.

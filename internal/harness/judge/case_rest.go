@@ -12,8 +12,8 @@ import (
 
 // A ruling covers one step. If that step has kept two builds from comparing the rest of a case, the case is repeated without it.
 
-// frequentFailure is how often one failure that both builds have may end a case or a repetition. After that, cases are no longer repeated to get
-// past that failure, because each repetition costs new servers.
+// frequentFailure is how many cases and repetitions one failure that both builds have may end. After that, cases are no longer repeated to get past
+// that failure, because each repetition costs new servers.
 const frequentFailure = 50
 
 // decideRest repeats a case without the steps that ended it early, until every other step has been compared. It merges the repetitions into res. For
@@ -158,7 +158,8 @@ func missesSteps(r *verdict.Result) bool {
 // hasUnexcusedFailure reports whether a result has a failure that nothing excuses.
 func hasUnexcusedFailure(r *verdict.Result) bool { return r.Counts().Has(outcome.Different) }
 
-// stoppedByReference reports whether the repetitions could not get past a step on which the reference fails or varies. left holds the blocking steps.
+// stoppedByReference reports whether the repetitions could not get past a step on which the reference fails or varies. left holds the steps that
+// still keep the rest of the case from being compared.
 func stoppedByReference(res *verdict.Result, left []*verdict.Step) bool {
 	if left == nil {
 		return res.Ruling() != "" && missesSteps(res)

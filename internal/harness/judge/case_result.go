@@ -13,9 +13,9 @@ import (
 // maxQuoted is how many bytes of a step or an answer go into a message, which should stay one line.
 const maxQuoted = 200
 
-// excuse returns the result of a case in which no observation counts against the target. If a run has an inherited or a fixed failure, that run is the
-// result, so that its evidence is kept. Otherwise the result is the run that got furthest. Each step that went wrong in another run is marked with its
-// outcome.
+// excuse returns the result of a case in which no failed step counts against the target. If a run has an inherited or a fixed failure, that run is
+// the result, so that its evidence is kept. Otherwise the result is the run that got furthest. Each step that went wrong in another run is marked
+// with its outcome.
 func (c *Case) excuse(excused []observation) *verdict.Result {
 	if excused == nil {
 		return c.reruns.results[0]
@@ -28,7 +28,7 @@ func (c *Case) excuse(excused []observation) *verdict.Result {
 	}
 	rare, shown := map[*verdict.Result]bool{}, outcome.Outcome("")
 	for _, o := range excused {
-		if o.ruled == outcome.Rare && rare[o.run] { // one race makes many steps differ
+		if o.ruled == outcome.Rare && rare[o.run] { // one race makes many steps differ, so mark only the first
 			continue
 		}
 		rare[o.run] = rare[o.run] || o.ruled == outcome.Rare
@@ -46,7 +46,7 @@ func (t Tally) Retries(first *verdict.Result) *verdict.Retries {
 	return &verdict.Retries{Plays: t.Runs, Came: t.Hits, Rates: t.Rates, First: first}
 }
 
-// NoteRates adds the rates of a trial to the causes on a line of a result.
+// NoteRates copies a confirmed trial's rates, which say how often each build has shown the problem, to the causes on a line of a result.
 func (t Tally) NoteRates(res *verdict.Result, line int) {
 	for i := range res.Causes {
 		if v := &res.Causes[i]; v.Line == line && t.Ruling == Confirmed {
@@ -55,7 +55,7 @@ func (t Tally) NoteRates(res *verdict.Result, line int) {
 	}
 }
 
-// Doubt returns the outcome of an observation that is neither confirmed nor explained.
+// Doubt returns the outcome of a failure or a difference that is neither confirmed nor explained: rare or unconfirmed.
 func (t Tally) Doubt() outcome.Outcome {
 	if t.Ruling == Rare {
 		return outcome.Rare
@@ -67,7 +67,8 @@ func flaky(o outcome.Outcome) bool {
 	return o == outcome.Late || o == outcome.Unconfirmed || o == outcome.Rare || o == outcome.Retried
 }
 
-// mark copies to res the outcome of an observation from another run. If res has no such step, the outcome goes to its final state.
+// mark copies to res the outcome of a step that went wrong in another run of the case. If res has no such step, the outcome goes to its final
+// state.
 func mark(res *verdict.Result, o observation) {
 	worse := func(old outcome.Outcome) bool {
 		return old == "" || o.ruled.Rule().Exit > old.Rule().Exit || o.ruled == outcome.Unconfirmed && old.Rule().NotNew
@@ -99,7 +100,7 @@ func (c *Case) reviseVerdicts(res *verdict.Result) *verdict.Result {
 		if c.Pair != nil && res.NotRun {
 			res.NotRun, res.Unreached = false, outcome.ReferenceStops
 		}
-		if (st.Line == 0 || c.Pair != nil || c.isFromTables(st)) && st.Outcome == outcome.Varies { // the step has kept no other step from being compared
+		if (st.Line == 0 || c.Pair != nil || c.isFromTables(st)) && st.Outcome == outcome.Varies { // the noise has not ended the case
 			st.Verdict, res.Verdict, res.Reason, res.Cause = verdict.Pass, verdict.Pass, "", ""
 			if len(res.Causes) > 0 {
 				res.Verdict = verdict.Known
@@ -139,8 +140,8 @@ func (c *Case) otherAnswer(st *verdict.Step) string {
 	return ""
 }
 
-// displaces reports whether o becomes the observation that a flaky result reports. The first one does, and an unconfirmed one replaces any milder one.
-// shown is the outcome of the observation that is reported so far.
+// displaces reports whether o becomes the failed step that a flaky result reports. The first such step does, and an unconfirmed one replaces any
+// milder one. shown is the outcome of the step that is reported so far.
 func (o observation) displaces(res *verdict.Result, shown outcome.Outcome) bool {
 	return res.Flaky() == "" || o.ruled == outcome.Unconfirmed && shown != o.ruled
 }

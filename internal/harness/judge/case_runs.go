@@ -13,13 +13,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
-// question is an observation of a case, together with the policy for its trial and a function that turns a run of the case into a sample.
+// question is what one trial of a case is about: the failure or difference, the policy for its reruns, and a function that reads a run of the case
+// as a [Sample].
 type question struct {
 	Observation
 	policy Policy
-	// read is called for one run at a time.
+	// read extracts from a run what each side has shown. It is called for one run at a time.
 	read func(*verdict.Result) Sample
-	// control is the side that may be run alone, if any.
+	// control is the side that may be run alone, to see whether it has the problem too. It is empty if neither may.
 	control verdict.Source
 	// settled, if not nil, reports whether another trial has made further runs needless.
 	settled func() bool
@@ -29,19 +30,20 @@ type question struct {
 // about a racy effect of the first difference.
 const laterReruns = 12
 
-// policy returns the policy for a question. least is the minimum number of reruns for two builds.
+// policy returns how a trial of this case samples: by retries, or by comparing the rates of two builds. least is the minimum number of reruns for
+// two builds.
 func (c *Case) policy(least int) Policy {
 	if c.Pair == nil || c.Retries == 0 {
 		return Retrying(c.Retries)
 	}
-	p := ComparingRates(max(least, len(c.reruns.results)-1)) // the earlier runs are reused
+	p := ComparingRates(max(least, len(c.reruns.results)-1)) // the first round takes in all earlier reruns
 	if c.failed {
 		p.Limit = laterReruns
 	}
 	return p
 }
 
-// try runs the trial for a question. All trials of a case share its runs, so a later trial first reads the reruns of the earlier ones.
+// try reruns the case until it can rule on q. All trials of a case share its runs, so a later trial first reads the reruns of the earlier ones.
 func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 	var reading sync.Mutex
 	read := func(r *verdict.Result) Sample {
@@ -61,12 +63,12 @@ func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 	}
 	in.Rerun = func(ctx context.Context) Sample {
 		r := rerun(ctx)
-		// A few runs that end before the answer are skipped, because they say nothing about it.
+		// Skip a few reruns that end before the step on trial, because they say nothing about its answer.
 		for left := roundSize; left > 0 && ctx.Err() == nil && c.endsBeforeAnswer(r, o); left-- {
 			r = rerun(ctx)
 		}
 		s := read(r)
-		if q.policy.Sequential && o.step.Oracle == nil && in.Control != nil { // the case is for the target alone
+		if q.policy.Sequential && o.step.Oracle == nil && in.Control != nil { // the case runs on the target alone, so the reference needs its own run
 			s.Reference = in.Control(ctx, 0, false).Reference
 		}
 		return s
@@ -74,19 +76,19 @@ func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 	if c.Pair != nil && in.Settled == nil {
 		in.Settled = func() bool { return c.confirmedElsewhere(o) }
 	}
-	if c.Pair != nil && isServerFailure(q.Seen.Target.Failure) { // a repetition without some steps is another input
+	if c.Pair != nil && isServerFailure(q.Seen.Target.Failure) { // a repetition without some steps is another input, with another name
 		in.Register, in.Name = c.Register, fmt.Sprint(o.run.InputDigest, " ", o.step.Line, " ", len(o.run.Steps))
 	}
 	return Try(ctx, in, q.Observation, q.policy)
 }
 
-// retry repeats the case until a run shows an observation again, at most limit times.
+// retry repeats the case until shows reports that a run has the problem again, at most limit times.
 func (c *Case) retry(ctx context.Context, o observation, limit int, shows func(*verdict.Result) bool) Tally {
 	read := func(r *verdict.Result) Sample { return Sample{Hit: shows(r)} }
 	return c.keep(c.try(ctx, o, question{Observation: Observation{Class: Broken}, policy: Retrying(limit), read: read}))
 }
 
-// keep saves a trial as evidence for the case's result, and returns its tally.
+// keep saves a trial as evidence for the case's result, and returns its ruling with the counts.
 func (c *Case) keep(t Trial) Tally {
 	c.trials = append(c.trials, t.Saved()...)
 	return t.Tally

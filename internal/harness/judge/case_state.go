@@ -10,9 +10,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
-// Facts rules on the differences of a final snapshot. Each gets its own trial, because otherwise a fact that always differs would get a random one
-// confirmed along with it. The case's runs must end with a snapshot. Facts returns the most serious ruling and the differences that are noise, and
-// adds the trials to res.
+// Facts rules on the differences of a final snapshot. Each difference gets its own trial. In a shared trial, a fact that always differs would also
+// confirm one that differs only by chance. The case's runs must end with a snapshot. Facts returns the most serious ruling and the differences that
+// are noise, and adds the trials to res.
 func (c *Case) Facts(ctx context.Context, res *verdict.Result, step *verdict.Step, all []state.Difference) (worst Tally, varying []state.Difference) {
 	o := observation{run: &verdict.Result{Steps: []verdict.Step{*step}}, step: step}
 	for i, d := range all {
@@ -40,7 +40,7 @@ func Narrow(step *verdict.Step, differences ...state.Difference) *verdict.Step {
 	return &out
 }
 
-// IsFlaky reports whether a complete trial has neither confirmed nor explained its observation.
+// IsFlaky reports whether a complete trial has neither confirmed nor explained its failure or difference.
 func (t Tally) IsFlaky() bool { return (t.Ruling == Unconfirmed || t.Ruling == Rare) && !t.OutOfTime }
 
 // MarkFlakyEnd notes in res that its final snapshot differs only now and then. step is the snapshot that differed, and facts is the number of its
@@ -87,9 +87,9 @@ func factsIn(differences []state.Difference) func(*verdict.Result) Sample {
 	}
 }
 
-// tryEnd runs the trial for a final snapshot that differs. Between two builds, [Case.Facts] has already completed the test. Against an authority,
-// Facts has run only one round. That is too few if the reference picks a value at random and the target always picks the same one, so the reference
-// gets its remaining runs here, once for each cause.
+// tryEnd runs the trial for a final snapshot that differs. Between two builds, [Case.Facts] has already completed the test. Against a trusted
+// reference, Facts has run only one round. That is too few if the reference picks a value at random and the target always picks the same one, so
+// the reference gets its remaining runs here, once for each cause.
 func (c *Case) tryEnd(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	if slices.ContainsFunc(o.run.Causes, func(v verdict.Cause) bool { return v.Line == 0 && v.Rates != "" }) {
 		return Tally{Ruling: Confirmed}
@@ -109,7 +109,7 @@ func (c *Case) tryEnd(ctx context.Context, o observation, shows func(*verdict.Re
 // and which vary. The slower build may always be caught in a transient state, so a change must also show in late, a variant of the case that pauses
 // before it reads the fields.
 func (c *Case) Fields(ctx context.Context, res *verdict.Result, known *noise.Fields, late *Case) {
-	varies := map[noise.Difference]bool{} // the keys have Line set to zero
+	varies := map[noise.Difference]bool{} // by field, whatever the step: the keys have Line set to zero
 	for _, d := range known.Differences(res) {
 		anywhere := d
 		anywhere.Line = 0

@@ -16,10 +16,11 @@ import (
 )
 
 const (
-	// countReruns is the number of reruns in which a counter must differ. By chance, equal builds differ that often in a given direction in at most
-	// one trial of 48,620.
+	// countReruns is the number of reruns in which a server's counter must differ between two builds to count as changed. By chance, equal builds
+	// differ that often in a given direction in at most one trial of 48,620.
 	countReruns = 9
-	// countMargin is the minimum gap between the target's values and the reference's, in multiples of the reference's range.
+	// countMargin is the minimum gap between the target's values of a counter and the reference's, in multiples of the spread of the reference's
+	// values.
 	countMargin = 2
 )
 
@@ -27,7 +28,7 @@ const (
 // that does not show the difference ends the trial.
 func (t *Table) compareCounts() (tally Tally, more Request) {
 	number := func(s Shown) float64 {
-		n, _ := strconv.ParseFloat(s.Answer[0], 64) // [Case.Count] has written it
+		n, _ := strconv.ParseFloat(s.Answer[0], 64) // [Case.Count] has formatted this number
 		return n
 	}
 	sign := 1.0
@@ -67,8 +68,8 @@ func (t *Table) compareCounts() (tally Tally, more Request) {
 	return tally, more
 }
 
-// Count rules on a counter in which two builds differ at the end of a case. If the difference is confirmed, it adds the trial to the case's result.
-// settled, if not nil, reports whether another trial has made further runs needless.
+// Count rules on a counter, such as one in INFO, in which two builds differ at the end of a case. If the difference is confirmed, it adds the trial
+// to the case's result. settled, if not nil, reports whether another trial has made further runs needless.
 func (c *Case) Count(ctx context.Context, builds counts.Builds, s counts.Suspect, settled func() bool) Tally {
 	q := question{policy: ComparingRates(1), settled: settled}
 	q.Observation = Observation{Place: fmt.Sprintf("counter %s of %s", s.Name, s.Node), Class: Difference, Number: true}
@@ -100,8 +101,8 @@ func CountStep(gaps ...counts.Gap) *verdict.Step {
 	return step
 }
 
-// UpholdCounts adds the confirmed counters of a case to its result, as one step. That step fails unless the baseline accepts every counter. causes has
-// one cause for each gap; a cause is zero if the run does not name differences.
+// UpholdCounts adds the confirmed counters of a case to its result, as one step. That step fails unless the baseline accepts every counter. causes
+// has one cause for each differing counter in gaps; a cause is zero if the run does not name differences.
 func UpholdCounts(res *verdict.Result, gaps []counts.Gap, causes []verdict.Cause) {
 	for _, v := range causes {
 		o := outcome.Different

@@ -6,23 +6,24 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// This file closes the entries of a run's register. No other code does, so nothing that was planned or seen can be dropped without an outcome.
+// A run's register has an entry for each case, episode, trial and failure that was planned or seen, which stays open until it has an outcome. Only
+// this file closes entries, so nothing can be dropped without an outcome.
 
-// isPostponed reports whether an outcome only says that the time ran out first. Such an outcome closes no entry.
+// isPostponed reports whether an outcome only says that the time ran out first. Work with such an outcome still counts as unfinished.
 func isPostponed(o outcome.Outcome) bool { return o == outcome.Stopped || o == outcome.Unasked }
 
-// CloseEntry closes the entry e, unless its outcome o only says that the time ran out.
+// CloseEntry marks the planned or seen work e as finished, unless its outcome o only says that the time ran out.
 func CloseEntry(entries *register.Entries, e register.Entry, o outcome.Outcome) {
 	if !isPostponed(o) {
 		entries.CloseEntry(e)
 	}
 }
 
-// CloseFiled closes the entry of a failure that triage has filed as a finding. The finding carries the outcome from then on.
+// CloseFiled marks a failure as dealt with, once triage has filed it as a finding. The finding carries the outcome from then on.
 func CloseFiled(entries *register.Entries, e register.Entry) { entries.CloseEntry(e) }
 
-// CloseCase closes the entry of a case that has a result. If the run was stopped, that result may have a trial or a counter that is still undecided.
-// CloseCase opens a new entry for that, so that the run counts as incomplete.
+// CloseCase marks a planned case as finished, once it has a result. If the run was stopped, that result may have a trial or a differing counter
+// that is still undecided. CloseCase opens a new entry for that, so that the run counts as incomplete.
 func CloseCase(entries *register.Entries, e register.Entry, res *verdict.Result) {
 	entries.CloseEntry(e)
 	counts := res.Counts()

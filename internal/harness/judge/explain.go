@@ -26,7 +26,7 @@ func Explain(step *verdict.Step) string {
 		a   *verdict.Answer
 	}{{"oracle", step.Oracle}, {"target", step.Target}} {
 		if w.a != nil && w.a.Fault != nil {
-			// The rest of the detail, often a log tail, is shown with the answer.
+			// Keep only the first line. The rest of the detail, often the end of a log, is shown with the answer.
 			detail, _, _ := strings.Cut(w.a.Fault.Detail, "\n")
 			detail = strings.TrimPrefix(detail, fmt.Sprintf("line %d: ", step.Line))
 			return fmt.Sprintf("%s: %s: %s: %s", where, w.who, w.a.Fault.Subject(), Short(detail))
@@ -63,7 +63,8 @@ func FirstDifference(want, got []string) string {
 	return "agrees"
 }
 
-// Lacking returns what keeps a side from running the step, such as a missing command, or "". The reference is asked first.
+// Lacking returns what keeps a side from running the step, such as a missing command, or "". What the reference lacks
+// takes precedence.
 func Lacking(step *verdict.Step) string {
 	for _, a := range []*verdict.Answer{step.Oracle, step.Target} {
 		if a != nil && a.Lacks != "" {

@@ -35,15 +35,16 @@ import (
 
 // Input has the functions that repeat a case, an episode of packets or a schedule on fresh servers.
 type Input struct {
-	// Rerun runs the input on both sides. Against an authority, Rerun may run only the accused side, and leave the other side to Control.
+	// Rerun runs the input on both sides. If the reference is right by definition, Rerun may run only the side that has gone wrong, and leave the
+	// other side to Control.
 	Rerun func(ctx context.Context) Sample
-	// Control, if not nil, runs the input on the side that is not accused; n counts the calls. unstable is set if the accused side has not shown the
-	// observation in every rerun. Control may then disturb the timing, to see whether timing alone causes the observation.
+	// Control, if not nil, runs the input alone on the side that has not gone wrong; n counts the calls. unstable is set if the side that went
+	// wrong has not shown the problem in every rerun. Control may then disturb the timing, to see whether timing alone causes the problem.
 	Control func(ctx context.Context, n int, unstable bool) Sample
 	// Parallel is how many runs may go on at once.
 	Parallel int
-	// Slow is set if a run spends a long time waiting. After the first round, the reruns of two builds and the controls then come in rounds of at
-	// least Parallel runs.
+	// Slow is set if a run spends a long time waiting. After the first round, the reruns of two builds and the runs of Control then come in rounds
+	// of at least Parallel runs.
 	Slow bool
 	// Settled, if not nil, reports whether another trial has made further runs needless.
 	Settled func() bool
@@ -53,12 +54,13 @@ type Input struct {
 	Name     string
 }
 
-// Pools reports whether the trial of an observation shares its counts with others. Only trials of the target's failures do.
+// Pools reports whether the trial of o adds its counts to those of other trials of the same failure, in Register. Only trials of the target's
+// failures do.
 func (in Input) Pools(o Observation) bool {
 	return in.Register.Target != nil && !o.OfReference && o.Seen.Target.Failure != ""
 }
 
-// Try samples an input until [Rule] has a ruling on an observation. If ctx ends first, the samples so far decide.
+// Try reruns an input until [Rule] can rule on the failure or difference o. If ctx ends first, the runs so far decide.
 func Try(ctx context.Context, in Input, o Observation, p Policy) Trial {
 	table := Table{Observation: o, HasControl: in.Control != nil}
 	pools := in.Pools(o)

@@ -7,10 +7,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// Duty is the requirement that a failure violates.
+// Duty is the requirement that a failure violates. It decides what the failure counts as if the reference has it too.
 type Duty string
 
-// The duties.
+// The values of [Duty].
 const (
 	Conform Duty = ""        // to behave as the reference does
 	Survive Duty = "survive" // to survive the input and keep the data, whatever the reference does
@@ -27,7 +27,7 @@ const (
 	Released Duty = "released"
 )
 
-// DutyOfStall returns the duty that a [failure.Stall] violates.
+// DutyOfStall returns the requirement that a server violates if it stops making progress in virtual time ([failure.Stall]).
 func DutyOfStall(reference refkind.Kind) Duty {
 	if reference == refkind.OtherBuild {
 		return TakeTurns
@@ -75,14 +75,14 @@ func (d Duty) shared() outcome.Outcome {
 // AsSeen rules on an observation from the one run that showed it, without reruns. It is for an input that cannot be repeated, or need not be.
 func AsSeen(o Observation) Trial { return Try(context.Background(), Input{}, o, Retrying(0)) }
 
-// Unchecked returns the tally for n checks that were left out because the reference itself fails them; see [Released].
+// Unchecked returns the count of outcomes for n checks that were left out because the reference itself fails them; see [Released].
 func Unchecked(n int) (t outcome.Tally) {
 	t.Add(Released.shared(), n)
 	return t
 }
 
-// Standing returns the ruling for a finding that was stored with the outcome o. noise says that the reference varies in the same way, and reproduces
-// that the finding has shown again.
+// Standing returns the ruling for a finding that was stored with the outcome o. noise is set if the reference varies in the same way, and
+// reproduces is set if the finding has shown again.
 func Standing(o outcome.Outcome, noise, reproduces bool) Ruling {
 	switch {
 	case noise:
@@ -95,7 +95,7 @@ func Standing(o outcome.Outcome, noise, reproduces bool) Ruling {
 	return Unconfirmed
 }
 
-// Until returns a copy of the tally in which OutOfTime says whether ctx has ended.
+// Until returns a copy of t in which OutOfTime says whether ctx has ended.
 func (t Tally) Until(ctx context.Context) Tally {
 	t.OutOfTime = ctx.Err() != nil
 	return t

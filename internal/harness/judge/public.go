@@ -17,7 +17,8 @@ func Public(o outcome.Outcome, reference refkind.Kind, onReference bool) bool {
 	return !onReference && (ofTarget && reference.IsLive() || o == outcome.Accepted)
 }
 
-// Private returns the line numbers of the steps of a case whose failures are not [Public]. Line 0 stands for the checks at the end of the case.
+// Private returns the line numbers of the steps of a case whose failures must stay out of a public log ([Public]). Line 0 stands for the checks
+// at the end of the case.
 func Private(r register.Register, res *verdict.Result, reference refkind.Kind) (lines []int) {
 	if NotPassed(res) || res.Verdict == verdict.Known { // in a mixed cluster, only the register says whose server has failed
 		for _, row := range r.Reference.On(res.Case) {

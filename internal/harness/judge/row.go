@@ -11,14 +11,15 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Builds are the drivers of a run, whose failures the register records. Reference is nil if no reference may be run.
+// Builds are the drivers of a run's two sides, whose failures the run's register records. Reference is nil if no reference may be run.
 type Builds struct {
 	Reference, Target oracle.Driver
 	// Kind is the kind of the run's reference, even if Reference is nil.
 	Kind refkind.Kind
 }
 
-// TryRow rules on a failure in the register that no engine has reported, such as a crash in a probe or at a server's exit.
+// TryRow reruns and rules on a failure that the run's register has recorded but no case or engine has reported, such as a crash in a probe or at a
+// server's exit.
 func TryRow(ctx context.Context, b Builds, row register.Row, p Policy) Trial {
 	r, want := register.Of(b.Reference, b.Target), row.Signature
 	o := Observation{Place: row.Input.Name, Class: Fatal, Duty: Survive, Seen: Sample{Target: Shown{Failure: want}}}
@@ -46,7 +47,7 @@ func TryRow(ctx context.Context, b Builds, row register.Row, p Policy) Trial {
 		s.Reference.Failure = Counterpart(want, ours, theirs)
 		return s
 	}
-	if row.Input.Name == "" { // only a failure that needs no input can reproduce, and it does so at once
+	if row.Input.Name == "" { // the input is unknown: only a failure that needs none can reproduce, and it does so at once
 		p.Limit = laterRound
 	}
 	if trial, ok := CausedByBreakpoints(ctx, in, o); ok {

@@ -6,14 +6,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
-// Ruling is the judge's decision.
+// Ruling is the judge's decision on one failure or difference.
 type Ruling string
 
 // The rulings, the most serious first.
 const (
-	Confirmed   Ruling = "new"         // only the target shows the observation, or shows it clearly more often
+	Confirmed   Ruling = "new"         // only the target shows the problem, or shows it clearly more often
 	Unconfirmed Ruling = "unconfirmed" // the target is neither blamed nor excused; this never counts as a pass
-	Rare        Ruling = "rare"        // the observation reproduces too rarely to tell the sides apart
+	Rare        Ruling = "rare"        // the problem reproduces too rarely to tell the sides apart
 	Noise       Ruling = "noise"       // the reference varies in the same way
 	Inherited   Ruling = "inherited"   // both sides fail on the input in the same way
 	Fixed       Ruling = "fixed"       // only the reference fails, or fails clearly more often
@@ -25,14 +25,17 @@ func (r Ruling) Outweighs(other Ruling) bool {
 	return slices.Index(rising, r) > slices.Index(rising, other)
 }
 
-// Policy says how much is sampled, and what counts as proof. An authority is a reference that is right by definition.
+// Policy says how often an input is rerun, and what counts as proof. Below, an authority is a reference that is right by definition, unlike one of
+// two builds.
 type Policy struct {
-	// Sequential selects the test that compares the rates of two builds. Otherwise the reference is the authority, and the target is only retried.
+	// Sequential selects the test that compares the rates of two builds. Otherwise the reference is right by definition, and the target is only
+	// retried.
 	Sequential bool `json:"two_builds,omitempty"`
 	// Round is the number of reruns before the first ruling, and Limit the maximum in total.
 	Round int `json:"round"`
 	Limit int `json:"limit"`
-	// Thorough runs an authority alone for the full number of controls, even if the target gives the same answer in every rerun.
+	// Thorough runs a trusted reference alone for the full number of times ([maxControls]), even if the target gives the same answer in every
+	// rerun.
 	Thorough bool `json:"thorough,omitempty"`
 	// Sights lets a failure pass if it reproduces too rarely to tell two builds apart. It is meant for a search that runs only on the target, such as
 	// the swarm. There, even a rare race that both builds have is seen on the target alone.
@@ -42,39 +45,42 @@ type Policy struct {
 const (
 	// roundSize is how many runs a round usually has: the fewest that distinguish always, mostly and seldom.
 	roundSize = 3
-	// authorityRounds limits the rounds of reruns against an authority. Three rounds are nine runs, of which OftenEnough is a majority.
+	// authorityRounds limits the rounds of reruns against a reference that is right by definition. Three rounds are nine runs, of which OftenEnough
+	// is a majority.
 	authorityRounds = 3
-	// OftenEnough is the number of reruns that must reproduce a difference from an authority, unless all of them do.
+	// OftenEnough is the number of reruns that must reproduce a difference from a trusted or recorded reference, unless all of them do.
 	OftenEnough = 5
-	// maxControls is how often an authority runs alone at most. A behavior that it shows in one run of five then stays unseen in under 1 % of trials.
+	// maxControls is how often a trusted reference runs alone at most in one trial. A behavior that it shows in one run of five then stays unseen
+	// in under 1 % of trials.
 	maxControls = 21
 )
 
-// Retrying is the policy that reruns an input one run at a time, until the observation shows again or n reruns are done.
+// Retrying is the policy that reruns an input one run at a time, until the problem shows again or n reruns are done.
 func Retrying(n int) Policy { return Policy{Round: 1, Limit: n} }
 
-// InRounds is the policy that gives an input up to three rounds of reruns against an authority.
+// InRounds is the policy that gives an input up to three rounds of reruns against a reference that is right by definition.
 func InRounds(round int) Policy { return Policy{Round: round, Limit: authorityRounds * round} }
 
-// ComparingRates is the policy of the sequential test, which begins with one round of reruns on both sides.
+// ComparingRates is the policy for two builds: it reruns both in rounds, until a test shows whether one has the problem more often. round is the
+// size of the first round.
 func ComparingRates(round int) Policy {
 	return Policy{Sequential: true, Round: round, Limit: maxReruns}
 }
 
-// Request is the samples that a ruling still needs. It is zero if the ruling is final.
+// Request is how many more runs a ruling needs: reruns, and runs of the other side alone. It is zero if the ruling is final.
 type Request struct{ Reruns, Controls int }
 
 // Tally is a ruling with the counts that it rests on.
 type Tally struct {
 	Ruling Ruling `json:"ruling"`
-	// Rates says how often each of two builds has shown the observation, the first run included: "in 7 of 7 runs of the target, and 0 of 7 of the
+	// Rates says how often each of two builds has shown the problem, the first run included: "in 7 of 7 runs of the target, and 0 of 7 of the
 	// reference".
 	Rates string `json:"rates,omitempty"`
-	// Runs counts the reruns, and Hits the reruns in which the accused side showed the observation.
+	// Runs counts the reruns, and Hits the reruns in which the side that first went wrong showed the problem again.
 	Runs int `json:"reruns"`
 	Hits int `json:"hits"`
-	// Controls counts the runs of the side that is not accused, alone. Shared counts the runs of any kind in which that side showed the observation
-	// too.
+	// Controls counts the runs of the other side alone, which is usually the reference. Shared counts the runs of any kind in which that side
+	// showed the problem too.
 	Controls int `json:"controls,omitempty"`
 	Shared   int `json:"shared,omitempty"`
 	// Noise counts the answers of the reference that differ from its own first answer. It is zero unless that variation explains the target's answer.
@@ -105,8 +111,8 @@ func Rule(t Table, p Policy) (tally Tally, more Request) {
 	return tally, more
 }
 
-// Reproduces reports whether hits out of runs confirm an observation of class c against an authority. A failure needs one hit. A [Difference] needs a
-// hit in every run, or [OftenEnough] hits.
+// Reproduces reports whether a problem of class c is confirmed if it has shown in hits of runs reruns, against a reference that is right by
+// definition. A failure needs one hit. A [Difference] needs a hit in every run, or [OftenEnough] hits.
 func Reproduces(c Class, hits, runs int) bool {
 	return hits > 0 && (c != Difference || hits == runs || hits >= OftenEnough)
 }
@@ -137,7 +143,7 @@ func (t *Table) askAuthority(p Policy) (tally Tally, more Request) {
 	case tally.Noise > 0:
 		tally.Ruling = Noise
 		return tally, Request{}
-	case t.HasControl && seen.Failure != "" && tally.Controls == 0: // an inherited failure then costs one run
+	case t.HasControl && seen.Failure != "" && tally.Controls == 0: // ask the other side first, so that a failure that both have costs only one run
 		more = Request{Controls: 1}
 	case t.HasControl && more.Reruns == 0 && tally.Controls < t.controlsNeeded(tally, p):
 		more.Controls = roundSize - tally.Controls%roundSize
@@ -152,8 +158,8 @@ func (t *Table) askAuthority(p Policy) (tally Tally, more Request) {
 	return tally, more
 }
 
-// controlsNeeded returns how many control runs a trial needs. A symptom that is intermittent on one side may be as rare on the other. The layout
-// of a process decides whether a memory error shows, and a reference that varies needs more runs to show all that it may answer.
+// controlsNeeded returns how often the other side must run alone in a trial. A problem that is intermittent on one side may be as rare on the
+// other. The layout of a process decides whether a memory error shows, and a reference that varies needs more runs to show all that it may answer.
 func (t *Table) controlsNeeded(tally Tally, p Policy) int {
 	switch {
 	case t.OfReference:
@@ -165,7 +171,8 @@ func (t *Table) controlsNeeded(tally Tally, p Policy) int {
 	return roundSize
 }
 
-// explainedNoise returns [Tally].Noise for an authority. It is zero unless the authority's own answers explain the target's answer in every hit.
+// explainedNoise counts the answers of a trusted reference that differ from its own first answer, for [Tally].Noise. It is zero unless that
+// variation explains the target's answer in every run that differs.
 func (t *Table) explainedNoise() int {
 	all, plain, hits := t.referenceAnswers(true), t.referenceAnswers(false), 0
 	for _, s := range t.all() {
@@ -178,13 +185,15 @@ func (t *Table) explainedNoise() int {
 	return min(hits, 1) * changes(all)
 }
 
-// needsFullRound reports whether a trial that retries one run at a time must complete a round of three, although it has a hit. The number of controls
-// depends on whether the observation reproduces always or only sometimes, and one hit does not show which.
+// needsFullRound reports whether a trial that retries one run at a time must complete a round of three, although the problem has already
+// reproduced. How often the other side must run alone depends on whether the problem reproduces always or only sometimes, and one rerun does not
+// show which.
 func (t *Table) needsFullRound(p Policy, tally Tally) bool {
 	return p.Limit > 0 && t.HasControl && tally.Runs < roundSize && tally.Hits > 0 && p.Round == 1
 }
 
-// deservesRound reports whether an unconfirmed observation gets more reruns. After a whole round without a hit, only a broken invariant does.
+// deservesRound reports whether an unconfirmed problem gets more reruns. After a whole round in which it has not shown, only a broken invariant
+// does.
 func (t *Table) deservesRound(p Policy, tally Tally) bool {
 	return tally.Runs == 0 || tally.Hits > 0 || t.Class == Broken || p.Round == 1
 }

@@ -23,7 +23,7 @@ const Seeds = 8
 // reduced. It only decides where time is spent, never a ruling.
 const LeaningSeeds = 4
 
-// Seeded is what the seeds after the input's own have shown so far.
+// Seeded is what an input on which two builds differ has shown under further seeds so far.
 type Seeded struct {
 	// Reference compares the reference under each seed with its earlier runs. Builds compares the target with the reference under the same seed.
 	Reference, Builds []noise.Likeness

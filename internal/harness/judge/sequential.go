@@ -5,12 +5,14 @@ import (
 	"math"
 )
 
-// Two builds get the same number of reruns, in rounds. After each round, Fisher's exact test asks whether the accused side shows a symptom
-// more often than the other. The first run is left out, because it was picked for its difference. TestErrorRates bounds both errors.
+// Two builds get the same number of reruns, in rounds. After each round, Fisher's exact test asks whether the side that first went wrong shows the
+// problem more often than the other. The first run is left out, because it was picked for its difference. TestErrorRates bounds both errors.
 const (
-	// levelAlone is the significance level for a symptom that the other side has never shown: six hits in six reruns, or nine in any number.
+	// levelAlone is the significance level for a problem that the other build has never shown. It is reached if the problem shows in six of six
+	// reruns, or in nine of any number.
 	levelAlone = 0.002
-	// levelShared is the level for a symptom that the other side shows too. A run has many such places, and most of them are noise.
+	// levelShared is the significance level for a problem that the other build shows too. It is stricter, because a run has many such places, and
+	// most of them are noise.
 	levelShared = 0.0001
 
 	// A difference is given up if it has not reproduced in LoneReruns reruns, or only once in manyReruns. A crash or a broken invariant gets
@@ -21,14 +23,14 @@ const (
 	// laterRound is the size of a round after the first ones: the fewest reruns that can reach levelAlone.
 	laterRound = 6
 
-	// A symptom that both sides show is costly to sample, and is mostly noise. So sampling goes on only while the accused side has more than lead
-	// times as many hits as the other side. If the accused side hits in every run, a factor of leadIfAlways is enough, because the other side's first
-	// runs may have been unlucky.
+	// A problem that both builds show is costly to sample, and is mostly noise. So reruns go on only while the side that first went wrong shows it
+	// more than lead times as often as the other side. If it shows the problem in every run, a factor of leadIfAlways is enough, because the other
+	// side's first runs may have been unlucky.
 	lead         = 3
 	leadIfAlways = 1.5
 )
 
-// compareBuilds is [Rule] for two builds. The most serious symptom decides.
+// compareBuilds is [Rule] for two builds. It tests each [symptom], such as each wrong field of an answer, and the most serious ruling decides.
 func (t *Table) compareBuilds(p Policy) (tally Tally, more Request) {
 	runs, undecided := len(t.Reruns), false
 	for _, s := range t.symptoms() {
@@ -51,7 +53,7 @@ func (t *Table) compareBuilds(p Policy) (tally Tally, more Request) {
 	return tally, more
 }
 
-// test rules on one symptom, and reports whether more samples could change the ruling.
+// test rules on one trait of a problem, such as a crash or a wrong field, and reports whether more reruns could change the ruling.
 func (t *Table) test(s symptom, p Policy) (_ Ruling, open bool) {
 	runs, blame := len(t.Reruns), Confirmed
 	if t.OfReference {
@@ -65,9 +67,9 @@ func (t *Table) test(s symptom, p Policy) (_ Ruling, open bool) {
 		return Unconfirmed, false
 	case fisher(s.hits, 0, s.of) <= levelAlone:
 		return blame, false
-	case s.of < roundSize: // a rerun may end before it reaches the step
+	case s.of < roundSize: // reruns that end before the step do not count, so go on
 		return Unconfirmed, runs < LoneReruns
-	case t.OfReference && s.hits > 0: // no exit code depends on this
+	case t.OfReference && s.hits > 0: // no exit code depends on a failure of the reference, so it needs no test
 		return Fixed, runs < LoneReruns
 	case t.OfReference:
 		return Rare, false
@@ -81,7 +83,8 @@ func (t *Table) test(s symptom, p Policy) (_ Ruling, open bool) {
 	return Unconfirmed, true
 }
 
-// testShared rules on a symptom that the other side shows too. It asks for more samples only while the accused side shows the symptom far more often.
+// testShared rules on a trait of a problem, such as a crash or a wrong field, that both builds show. It asks for more reruns only while the side
+// that first went wrong shows that trait far more often.
 func (t *Table) testShared(s symptom) (_ Ruling, open bool) {
 	excuse := Noise
 	if seen, _ := t.sides(t.Seen); seen.Failure != "" {
@@ -126,7 +129,7 @@ func fisher(a, b, n int) (p float64) {
 	return p
 }
 
-// rates returns the text for [Tally].Rates. For each side, it counts only the runs that got far enough to show the symptom.
+// rates says how often each build has shown s, for [Tally].Rates. For each side, it counts only the runs that got far enough to show it.
 func (t *Table) rates(s symptom) string {
 	hits, runs := [2]int{s.hits + 1, s.shared + s.sharedAtFirst}, [2]int{s.of + 1, s.of + 1}
 	target, reference := 0, 1
@@ -141,7 +144,7 @@ func (t *Table) rates(s symptom) string {
 			runs[reference]--
 		}
 	}
-	for side := range runs { // a crash under another name ends a run, and may yet count as the same
+	for side := range runs { // a crash with another signature ends a run early, and may still count as a hit
 		runs[side] = max(runs[side], hits[side])
 	}
 	text := fmt.Sprintf("in %d of %d runs of the target", hits[target], runs[target])
@@ -151,7 +154,8 @@ func (t *Table) rates(s symptom) string {
 	return fmt.Sprintf("%s, and %d of %d of the reference", text, hits[reference], runs[reference])
 }
 
-// farAhead reports whether more reruns may yet prove that the accused side has a shared symptom more often.
+// farAhead reports whether the side that first went wrong shows a problem so much more often than the other side that further reruns may yet prove
+// a difference.
 func (s symptom) farAhead() bool {
 	always := s.hits == s.of && s.hits > 0
 	if always && float64(s.hits) >= leadIfAlways*float64(s.shared) {

@@ -20,7 +20,7 @@ func Slow(target, reference time.Duration) bool {
 	return target >= reference+longestStall && target >= slowFactor*reference
 }
 
-// expired are the answers that verbs give when their time limit has passed: nothing has arrived, or the node has not exited.
+// expired are the answers that steps give when their time limit has passed: nothing has arrived, or the node has not exited.
 var expired = []string{"nothing", "running"}
 
 // onlyLate reports whether a busy machine explains a step that the target failed: something had not happened yet, and the reference was
@@ -29,7 +29,7 @@ func (c *Case) onlyLate(st *verdict.Step) bool {
 	if st.Target == nil || st.Verdict == verdict.Skip || slowerThanReference(st) {
 		return false
 	}
-	if st.Oracle == nil && !st.Faulty() && c.sendsCommand(st) { // the node has answered a later PING
+	if st.Oracle == nil && !st.Faulty() && c.sendsCommand(st) { // the node has answered a later PING, so the missing reply is not merely late
 		return false
 	}
 	if got := st.Target.Given(); len(got) > 0 && slices.Contains(expired, got[len(got)-1]) {
@@ -49,15 +49,15 @@ func (c *Case) sendsCommand(st *verdict.Step) bool {
 	return c.Sends != nil && c.Sends(st.Line)
 }
 
-// Solo says how a run of one side alone has ended. It is zero if the run was neither complete nor starved.
+// Solo says how a run of one side alone has ended. It is zero if the run neither got to the end nor was given up for lack of processor time.
 type Solo struct {
 	Complete bool
 	// Starved is set if the run was given up for lack of processor time.
 	Starved bool
 }
 
-// Overloads reports whether the target is to blame for a run that was given up for lack of processor time. A target could otherwise escape
-// every check by taking all of that time. It is blamed if the reference alone gets to the end, and the target alone is starved again.
+// Overloads reports whether the target is to blame for a run that was given up for lack of processor time. A target could otherwise escape every
+// check by taking all of that time. It is blamed if the reference alone gets to the end, and the target alone runs short of processor time again.
 func Overloads(kind refkind.Kind, runReference, runTarget func() Solo) bool {
 	return kind.IsLive() && runReference() == Solo{Complete: true} && runTarget().Starved
 }

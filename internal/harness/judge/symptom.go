@@ -11,8 +11,8 @@ import (
 
 // symptom counts the runs that show one trait of an observation: the failure, a wrong field, or one value of a field that varies.
 type symptom struct {
-	// hits counts the reruns in which the accused side shows the symptom, and shared the runs in which the other side does. The field named of is the
-	// number of reruns per side.
+	// hits counts the reruns in which the side that first went wrong shows the trait, and shared the runs in which the other side does. The field
+	// named of is the number of reruns per side.
 	hits, shared, of int
 	// sharedAtFirst is 1 if the other side showed the symptom in the first run too, and otherwise 0.
 	sharedAtFirst int
@@ -22,7 +22,7 @@ type symptom struct {
 	corrupts bool
 }
 
-// symptoms splits the observation into one or more symptoms.
+// symptoms splits a failure or a difference into the traits that are tested separately, such as each wrong field of an answer.
 func (t *Table) symptoms() []symptom {
 	seen, other := t.sides(t.Seen)
 	if seen.Failure != "" || !answersDiffer(seen, other) {
@@ -36,7 +36,8 @@ func (t *Table) symptoms() []symptom {
 	return frequentValues(reached, reference)
 }
 
-// failureSymptom counts the runs with the observed failure, or those with a hit if the observation is not a failure.
+// failureSymptom counts the runs that have the observed failure. For a different answer, it counts those that the engine has marked with
+// [Sample].Hit.
 func (t *Table) failureSymptom() symptom {
 	seen, _ := t.sides(t.Seen)
 	s, latest := symptom{of: len(t.Reruns)}, seen.Step
@@ -86,8 +87,8 @@ func (t *Table) hasOtherStack(seen, other failure.Signature) bool {
 	return t.ByStack && seen.HasStack() && other.HasStack() && !seen.SamePlace(other)
 }
 
-// corruptsBoth reports whether seen and other, the failures of the two sides, may come from the same corrupt memory. irregular says that seen does not
-// show in every rerun. More pairs qualify if the input is reduced, because no other part of the input can then be what breaks the other side.
+// corruptsBoth reports whether seen and other, the failures of the two sides, may come from the same corrupt memory. irregular is set if seen does
+// not show in every rerun. More pairs qualify if the input is reduced, because no other part of the input can then be what breaks the other side.
 func (t *Table) corruptsBoth(seen, other failure.Signature, irregular bool) bool {
 	switch {
 	case seen == "" || other == "" || t.hasOtherStack(seen, other):
@@ -156,7 +157,8 @@ func frequentValues(runs []Sample, reference [][]string) (out []symptom) {
 	return out
 }
 
-// referenceAnswers lists the reference's answers. It includes those of [Sample].Shifted runs only if shifted is set.
+// referenceAnswers lists the reference's answers. It includes the runs in which the reference was delayed or set up in another way
+// ([Sample].Shifted) only if shifted is set.
 func (t *Table) referenceAnswers(shifted bool) (answers [][]string) {
 	for _, s := range t.all() {
 		if s.Reference.Answer != nil && (shifted || !s.Shifted) {

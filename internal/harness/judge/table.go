@@ -11,10 +11,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// Class says how much proof an observation needs.
+// Class says how much proof a failure or a difference needs.
 type Class string
 
-// The classes.
+// The values of [Class].
 const (
 	Difference Class = "difference" // an answer, a state or a timeout that timing could explain
 	Broken     Class = "broken"     // a failure that timing cannot explain, such as a broken invariant
@@ -47,18 +47,18 @@ type Sample struct {
 
 // Observation is what an engine has seen: a failure of one side, or else different answers.
 type Observation struct {
-	// Place names the step, the field or the check, for the reader of a table.
+	// Place names the step, the field or the check, for the reader of samples.jsonl.
 	Place string `json:"place"`
 	Class Class  `json:"class"`
 	// Seen is the run that first showed the observation. If Seen has neither answers nor a failure, the judge only counts [Sample].Hit in the reruns.
 	Seen Sample `json:"seen"`
-	// OfReference is set if the reference is the accused side.
+	// OfReference is set if the reference, not the target, is the side that has gone wrong.
 	OfReference bool `json:"of_reference,omitempty"`
 	// Exact is set if a mask already says how far the answer may vary. The target is then excused only for an answer that the reference has given too.
 	Exact bool `json:"exact,omitempty"`
 	// Number is set if each answer is the value of a counter.
 	Number bool `json:"number,omitempty"`
-	// MustReturn is set if the observation has to reproduce before the other side's runs can excuse it. A timeout is an example: a busy machine causes
+	// MustReturn is set if the problem has to reproduce before the other side's runs can excuse it. A timeout is an example: a busy machine causes
 	// one on either side.
 	MustReturn bool `json:"must_return,omitempty"`
 	// Reduced is set if the input is minimal. Two crashes at the same step then count as one failure, even with different stacks.
@@ -78,12 +78,13 @@ type Observation struct {
 	Waited register.Counts `json:"waited,omitzero"`
 }
 
-// Table is an observation with all its samples.
+// Table is a failure or a difference with all the runs that were made to judge it.
 type Table struct {
 	Observation
 	// Pooled has the counts that other trials of the same failure of the target have left in the register.
 	register.Pooled
-	// Reruns are runs of both sides. Controls are runs of the side that is not accused, alone. HasControl says whether the input can run that way.
+	// Reruns are runs of both sides. Controls are runs of only the side that has not gone wrong. HasControl says whether the input can run that
+	// way.
 	Reruns     []Sample `json:"reruns"`
 	Controls   []Sample `json:"controls,omitempty"`
 	HasControl bool     `json:"has_control,omitempty"`
@@ -101,14 +102,14 @@ func (t *Table) sides(s Sample) (accused, other Shown) {
 	return s.Target, s.Reference
 }
 
-// Trial is a table with its ruling. It is a line of samples.jsonl.
+// Trial is the runs that were made to judge one problem, with their ruling. It is a line of samples.jsonl.
 type Trial struct {
 	Tally
 	Policy Policy `json:"policy"`
 	Table  Table  `json:"table"`
 }
 
-// Unasked reports whether the time ran out before the side that is not accused got the input again.
+// Unasked reports whether the time ran out before the other side, which has not gone wrong, got the input again.
 func (t Trial) Unasked() bool {
 	if t.Policy.Sequential || !t.Table.HasControl {
 		return t.OutOfTime && t.Runs == 0
@@ -116,7 +117,7 @@ func (t Trial) Unasked() bool {
 	return t.OutOfTime && t.Controls == 0
 }
 
-// OfOtherSide returns the first failure of the side that is not accused, or "".
+// OfOtherSide returns the first failure, in any run of the trial, of the side that is not on trial, or "".
 func (t Trial) OfOtherSide() (first failure.Signature) {
 	for _, s := range t.Table.all() {
 		_, other := t.Table.sides(s)
@@ -125,16 +126,16 @@ func (t Trial) OfOtherSide() (first failure.Signature) {
 	return first
 }
 
-// maxSaved is the size in bytes of the largest table that is saved. A larger one keeps only its place and counts.
+// maxSaved is the size in bytes of the largest trial that is saved in full. A larger one keeps only its place and counts.
 const maxSaved = 1 << 20
 
-// Saved returns the trial as a line for samples.jsonl. It returns nil if the trial had neither a rerun nor a control.
+// Saved returns the trial as a line for samples.jsonl. It returns nil if the trial had no runs after the first.
 func (t Trial) Saved() outcome.Trials {
 	if t.Runs+t.Controls == 0 {
 		return nil
 	}
 	failed := slices.ContainsFunc(t.Table.all(), func(s Sample) bool { return s.Reference.Failure != "" })
-	line, _ := json.Marshal(t) // it has only strings, numbers and flags
+	line, _ := json.Marshal(t) // it cannot fail: a trial has only strings, numbers and flags
 	if len(line) > maxSaved {
 		line, _ = json.Marshal(struct {
 			Tally

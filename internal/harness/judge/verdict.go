@@ -9,8 +9,8 @@ import (
 
 // This file sets the verdicts that need no trial.
 
-// Settle sets a result's verdict to that of its worst step: fail, then oracle-fault, unknown and known. A case that fails because it could not run
-// keeps its verdict.
+// Settle sets a result's verdict to that of its worst step: fail, then oracle-fault (a failure of the reference), unknown, and known (accepted). A
+// case that fails because it could not run keeps its verdict.
 func Settle(res *verdict.Result) {
 	if res.FailsAsNotRun() {
 		return
@@ -78,7 +78,7 @@ func Dismiss(res *verdict.Result, why string) {
 	res.Verdict, res.Cause, res.Reason, res.Causes = verdict.Skip, why, "", nil
 }
 
-// AcceptKnown changes the verdict of a failed case to known if lookup returns a reason to accept the case.
+// AcceptKnown changes the verdict of a failed case to known, which passes, if lookup returns a reason to accept the case.
 func AcceptKnown(res *verdict.Result, lookup func() (why string, ok bool)) {
 	if res.Verdict != verdict.Fail {
 		return
@@ -107,7 +107,7 @@ func Isolate(res *verdict.Result, at int) *verdict.Result {
 	}
 	st := &out.Steps[at]
 	out.Causes = slices.DeleteFunc(slices.Clone(res.Causes), func(v verdict.Cause) bool { return v.Line != st.Line })
-	if st.Verdict == verdict.Unknown && !slices.Equal(st.Oracle.Given(), st.Target.Given()) { // it was not confirmed
+	if st.Verdict == verdict.Unknown && !slices.Equal(st.Oracle.Given(), st.Target.Given()) { // the difference was not confirmed by reruns
 		st.Verdict = verdict.Fail
 	}
 	return &out
