@@ -22,7 +22,7 @@ const DefaultRetries = 3
 // Both is the mode that runs every case in strict mode, then in hardened mode.
 const Both = "both"
 
-// Options are the user's rules.
+// Options are the user's rules for whether a server passes.
 type Options struct {
 	// Baselines are files, or names of built-in lists.
 	Baselines []string
@@ -36,7 +36,7 @@ type Options struct {
 	Mode string
 	// Retries is how often a case that did not pass is retried at most. Zero disables retries.
 	Retries int
-	// FailFlaky makes a case that passed only when it was retried count by the run that went wrong.
+	// FailFlaky (--fail-flaky) judges a case that passed only in a retry by the run that went wrong.
 	FailFlaky bool
 	// New compares two builds: a bug that the reference has too does not fail the run. It needs a live reference.
 	New bool
@@ -61,12 +61,12 @@ type Options struct {
 	FailStale bool
 }
 
-// Policy returns the options that bear on the exit code.
+// Policy returns the options that affect the exit code.
 func (o Options) Policy() outcome.Policy {
 	return outcome.Policy{OnlyNew: o.New, FailFlaky: o.FailFlaky}
 }
 
-// Gate applies one set of rules to one kind of target.
+// Gate applies one set of [Options], with their baselines, to one kind of target.
 type Gate struct {
 	Baseline *baseline.Baseline
 	opts     Options

@@ -56,8 +56,8 @@ func stoppedAtDifference(res *verdict.Result) bool {
 		!slices.ContainsFunc(res.Causes, func(v verdict.Cause) bool { return v.Line == 0 || causekey.Fatal(v.Kind) })
 }
 
-// acceptAll returns a namer that accepts every difference as new, as --update-baseline does. The case then goes on past each difference, and the judge
-// confirms each one.
+// acceptAll wraps a function that names the causes of a step's differences, so that it accepts every difference as new, as --update-baseline does.
+// The case then goes on past each difference, and the judge confirms each one.
 func acceptAll(name namer) namer {
 	return func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
 		causes := name(c, res, step)

@@ -29,7 +29,7 @@ func (s *Suite) TestsTLS(ctx context.Context) bool {
 		s.noTLS = "both builds lack it"
 	case reference != "":
 		s.noTLS = "the reference lacks it"
-	case target == feature.RefusesTLS: // the cases show any other failure
+	case target == feature.RefusesTLS: // only a refusal counts as a missing feature; the cases show any other failure
 		s.Probed.Without(feature.TLS, target)
 	}
 	return s.noTLS == ""

@@ -20,8 +20,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// probePair probes both builds in the same way, and picks the recording that is closest to the reference's answers. The reference's name and version
-// play no part, so that a changed version string cannot change a result.
+// probePair probes both builds in the same way, and picks the recorded server whose answers are closest to the reference's. The reference's name
+// and version play no part, so that a changed version string cannot change a result.
 func (s *Suite) probePair(ctx context.Context) (err error) {
 	if s.Probed, err = s.probeBuilds(ctx, s.Oracle, s.Target); err != nil || s.opts.Fuzzing {
 		return err
@@ -34,7 +34,8 @@ func (s *Suite) probePair(ctx context.Context) (err error) {
 	return err
 }
 
-// probeCounts reads the counters of an idle node of each build, before any case. If counters cannot be compared in this run, it notes why.
+// probeCounts reads the counters, such as those in INFO, of an idle node of each build, before any case. If counters cannot be compared in this
+// run, it notes why.
 func (s *Suite) probeCounts(ctx context.Context) {
 	if s.Baseline.Predates().Has(checks.Counts) {
 		s.Probed.NoCounts = outcome.OldBaseline
@@ -48,11 +49,11 @@ func (s *Suite) probeCounts(ctx context.Context) {
 	s.Probed.Counts = &idle
 }
 
-// probeBuilds probes both builds. It returns what the target lacks, with the reference's findings in [runner.Probed].Reference.
+// probeBuilds probes both builds. It returns what the target lacks, with the result for the reference in [runner.Probed].Reference.
 func (g *Gate) probeBuilds(ctx context.Context, reference, target oracle.Driver) (ours *runner.Probed, err error) {
 	const attempts = 3
 	var theirs *feature.Server
-	// Whether two nodes meet in time can be chance, so a build that has failed where the other has not gets further attempts.
+	// Two nodes may fail to meet in time by chance, so a build that has failed this test while the other has passed is probed again.
 	behind := func(a, b *feature.Server) bool { return (a.Lacks &^ b.Lacks &^ g.opts.Without).Has(feature.Meet) }
 	for n := range attempts {
 		var wg sync.WaitGroup

@@ -27,7 +27,7 @@ func (g *Gate) probe(ctx context.Context, reference, target oracle.Driver) (*run
 		}
 	}
 	if server.Lacks != 0 && reference != nil {
-		// Where both lack a command, the cases compare how they refuse it.
+		// A command that both sides lack does not count as missing: the cases compare how each refuses it.
 		theirs, err := feature.Of(ctx, reference)
 		if err != nil {
 			return nil, fmt.Errorf("probing the reference: %w", err)

@@ -140,8 +140,8 @@ func knownFaultsNote(reference oracle.Identity, names []string) string {
 		reference.Short(), len(names), strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", "))
 }
 
-// changedNotes returns notes on the cases in which the live reference, a substitute for the recorded release, answered otherwise than the recording,
-// so that the recorded answer was used. The first note counts those cases, and the others name the first few.
+// changedNotes returns notes on the cases in which the recorded answer was used, because the live reference is another patch release than the
+// recorded one and answered differently. The first note counts those cases, and the others name the first few.
 func changedNotes(substitute oracle.Identity, results []*verdict.Result) (notes []string) {
 	const shown = 10
 	for _, r := range results {
@@ -157,7 +157,8 @@ func changedNotes(substitute oracle.Identity, results []*verdict.Result) (notes 
 	return append([]string{head}, notes[:min(shown, len(notes))]...)
 }
 
-// ownFaultsNote sums up the cases in which the target fails as its own release is known to. It is empty if there are none.
+// ownFaultsNote sums up the cases in which the target fails because of a known bug of the release that it identifies as. It is empty if there are
+// none.
 func ownFaultsNote(target oracle.Identity, results []*verdict.Result) string {
 	var release bugs.Release
 	cases := 0
@@ -176,7 +177,8 @@ func ownFaultsNote(target oracle.Identity, results []*verdict.Result) string {
 		release.Title(), cases, release.Series())
 }
 
-// byAgreement counts the cases in which each real server answers as the target does, and lists the servers from the closest on.
+// byAgreement counts, for each recorded real server, the cases in which it answers as the target does. It lists the servers with the highest count
+// first.
 func byAgreement(results []*verdict.Result) (servers []string, counts map[string]int) {
 	counts = map[string]int{}
 	for _, r := range results {

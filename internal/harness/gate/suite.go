@@ -33,7 +33,7 @@ import (
 // Recorded is the value of --oracle that compares the target with the answers in the case files, without a live reference.
 const Recorded = string(oracle.SpecRecorded)
 
-// Suite is a gate with its two sides.
+// Suite is a [Gate] whose reference and target are open, ready to run cases.
 type Suite struct {
 	*Gate
 	*sides.Sides
@@ -118,18 +118,18 @@ func (g *Gate) bind(s *sides.Sides) *Suite {
 		if s.Any == nil {
 			g.Baseline.Against(suite.reference())
 		} else {
-			g.Baseline.Against(oracle.Identity{}) // no bug is demanded
+			g.Baseline.Against(oracle.Identity{}) // with no single reference, the target need not have any release's bugs
 		}
 	})
 	return suite
 }
 
 func (s *Suite) bindForFuzzing() {
-	if s.Oracle == s.Target { // a control accepts nothing
+	if s.Oracle == s.Target { // in a control, no baseline accepts anything
 		return
 	}
 	id := s.Target.Identity()
-	if id.BuildID == bundled.Product { // a command that starts the bundled node has its missing commands too
+	if id.BuildID == bundled.Product { // the bundled node, started by cmd:, lacks the same commands as when it is built in
 		id.Product = bundled.Product
 	}
 	s.Baseline.Against(s.Reference)
@@ -175,22 +175,24 @@ type Run struct {
 	// Extend returns the cases with further steps that come from the live servers' own tables, such as a row for a new command. It may be nil.
 	Extend func(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case
 
-	// Entries gets an open entry for each case and mode, which the case's result closes. It may be nil.
+	// Entries, which may be nil, tracks the work that has no outcome yet. It gets an open entry for each case and mode, which the case's result
+	// closes.
 	Entries *register.Entries
 
 	// The callbacks below are called one at a time. Any may be nil.
 
 	// Started is called when a case begins, and again when it is retried.
 	Started func(name, mode string)
-	// Pending receives a result that is not final yet, because reruns must first confirm its cause or a counter that differs.
+	// Pending receives a result that is not final yet, because reruns must first confirm its cause, or a server's counter that differs between the
+	// builds.
 	Pending func(*verdict.Result)
 	// Finished receives the result that counts, once for each case and mode.
 	Finished func(*verdict.Result)
-	// Counting receives the number of cases that are being rerun because a counter differs.
+	// Counting receives the number of cases that are being rerun because a server's counter, such as one in INFO, differs between the builds.
 	Counting func(cases int)
 }
 
-// Outcome is what a run returns.
+// Outcome is what [Suite.Run] returns: the results of the cases, and what did not run.
 type Outcome struct {
 	// Results are those of the cases that finished, mode after mode and in the order of the cases.
 	Results []*verdict.Result

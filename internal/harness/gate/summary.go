@@ -44,7 +44,7 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 			cmp.Or(out.StoppedBy, "interrupted"), len(out.Results), len(out.Results)+len(out.NotRun), NotRunText(out.NotRun)))
 	} else if s.Target != s.Oracle {
 		if fullRun {
-			s.Baseline.Account(sum) // or a skipped case would count as one without differences
+			s.Baseline.Account(sum) // count the used entries first, or a skipped case would look like one without differences
 		}
 		for _, stale := range s.Baseline.StaleOfNode(fullRun) {
 			errs = append(errs, errors.New(stale))

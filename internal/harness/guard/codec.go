@@ -20,11 +20,11 @@ const (
 	Parsing
 )
 
-// exercise gives an input to each function of the layer that must cope with arbitrary bytes.
+// exercise gives an input to each function in this layer of the bus codec that must cope with arbitrary bytes.
 func (l Layer) exercise(input []byte) {
 	for _, d := range bus.Dialects() {
 		if l == Parsing {
-			_ = parse(d, input) // a bug is already recorded
+			_ = parse(d, input) // parse has already recorded any bug
 			d.FrameText(input)
 		} else {
 			_ = split(d, input)
@@ -32,7 +32,8 @@ func (l Layer) exercise(input []byte) {
 	}
 }
 
-// split runs the framing functions on an input. It returns a bug if their results break a law of the codec (law.go), and otherwise nil.
+// split runs the framing functions on an input. It returns a bug if their results break a documented promise of the codec (law.go), and otherwise
+// nil.
 func split(d bus.Dialect, input []byte) *Bug {
 	for range bus.Addresses(input) { // only a panic or a loop matters
 	}
@@ -41,7 +42,8 @@ func split(d bus.Dialect, input []byte) *Bug {
 	return wrongCut(input, frame, rest)
 }
 
-// parse runs the parsing functions on an input. It returns a bug if their results break a law of the codec (law.go), and otherwise nil.
+// parse runs the parsing functions on an input. It returns a bug if their results break a documented promise of the codec (law.go), and otherwise
+// nil.
 func parse(d bus.Dialect, input []byte) *Bug {
 	v := d.Check(input)
 	p, err := d.Parse(input)
@@ -61,15 +63,16 @@ func parse(d bus.Dialect, input []byte) *Bug {
 	return nil
 }
 
-// calls lets only one call into the codec run at a time, so that an endless loop traps only one goroutine. Once a layer has looped, the screen tries
-// each input first (screen.go).
+// calls lets only one call into the codec run at a time, so that an endless loop traps only one goroutine. Once a layer of the codec has looped, a
+// child process tries each input first (screen.go).
 var calls struct {
 	sync.Mutex
 	looped [Parsing + 1]*Bug
 	screen screen
 }
 
-// Do is [Run] for a short call that gives one input to a layer. call must not use this package, whose lock it runs under.
+// Do runs call, which gives one input to this layer of the codec, and returns the bug if it panics or loops; see [Run]. call must be short, and
+// must not use this package, whose lock it runs under.
 func (l Layer) Do(input []byte, call func()) *Bug {
 	return tryLayers(input, l, l, func(Layer) *Bug {
 		call()
@@ -87,8 +90,8 @@ func Try(d bus.Dialect, input []byte) *Bug {
 	})
 }
 
-// tryLayers is [Layer.Do] for each layer from first to last. call may return a bug for a broken law. tryLayers stops at the first bug. All calls
-// share one [Run], because starting its goroutine costs more than the calls do.
+// tryLayers is [Layer.Do] for each layer from first to last. call may return a bug if a result breaks a promise of the codec. tryLayers stops at
+// the first bug. All calls share one [Run], because starting its goroutine costs more than the calls do.
 func tryLayers(input []byte, first, last Layer, call func(Layer) *Bug) *Bug {
 	calls.Lock()
 	defer calls.Unlock()
@@ -115,7 +118,7 @@ func tryLayers(input []byte, first, last Layer, call func(Layer) *Bug) *Bug {
 	return f
 }
 
-// Check is [bus.Dialect.Check]. If the codec fails, the verdict is to ignore the frame, and names no rule.
+// Check calls [bus.Dialect.Check], and survives a panic or an endless loop in it. The verdict is then to ignore the frame, and names no rule.
 func Check(d bus.Dialect, frame []byte) bus.Verdict {
 	var v bus.Verdict
 	if Parsing.Do(frame, func() { v = d.Check(frame) }) != nil {
@@ -124,7 +127,7 @@ func Check(d bus.Dialect, frame []byte) bus.Verdict {
 	return v
 }
 
-// Parse is [bus.Dialect.Parse]. Its error may be a [*Bug].
+// Parse calls [bus.Dialect.Parse], and returns a panic or an endless loop in it as a [*Bug].
 func Parse(d bus.Dialect, frame []byte) (*bus.Packet, error) {
 	var p *bus.Packet
 	var err error
@@ -134,7 +137,8 @@ func Parse(d bus.Dialect, frame []byte) (*bus.Packet, error) {
 	return p, err
 }
 
-// Build is [bus.Build]. Its error may be a [*Bug], which the caller must report or count: there are no bytes that a finding could replay.
+// Build calls [bus.Build], and returns a panic or an endless loop in it as a [*Bug]. The caller must report or count that bug: there are no bytes
+// that a finding could replay.
 func Build(header bus.Header, words, lines []string) ([]byte, error) {
 	var frame []byte
 	var err error
@@ -144,7 +148,7 @@ func Build(header bus.Header, words, lines []string) ([]byte, error) {
 	return frame, err
 }
 
-// FrameText is [bus.Dialect.FrameText]. If the codec fails, the text shows the raw bytes.
+// FrameText calls [bus.Dialect.FrameText]. If that panics or loops, the text shows the raw bytes.
 func FrameText(d bus.Dialect, frame []byte) string {
 	var text string
 	if f := Parsing.Do(frame, func() { text = d.FrameText(frame) }); f != nil {
@@ -153,7 +157,7 @@ func FrameText(d bus.Dialect, frame []byte) string {
 	return text
 }
 
-// FrameLen calls a function such as [bus.AnyFrameLen]. Its error may be a [*Bug].
+// FrameLen calls a function such as [bus.AnyFrameLen], and returns a panic or an endless loop in it as a [*Bug].
 func FrameLen(frameLen func([]byte) (int, error), b []byte) (int, error) {
 	var n int
 	var err error
@@ -163,7 +167,7 @@ func FrameLen(frameLen func([]byte) (int, error), b []byte) (int, error) {
 	return n, err
 }
 
-// CutFrame calls a function such as [bus.CutAnyFrame]. Its error may be a [*Bug].
+// CutFrame calls a function such as [bus.CutAnyFrame], and returns a panic, an endless loop or an impossible result as a [*Bug].
 func CutFrame(cut func([]byte) (frame, rest []byte, err error), b []byte) (_, _ []byte, _ error) {
 	var frame, rest []byte
 	var err error
@@ -177,7 +181,8 @@ func CutFrame(cut func([]byte) (frame, rest []byte, err error), b []byte) (_, _ 
 	return frame, rest, err
 }
 
-// PeekPrefix is [bus.PeekPrefix]. That function waits for the network, so only its call of the codec runs under the guard.
+// PeekPrefix is [bus.PeekPrefix], but survives a bug of the codec. That function waits for the network, so only its call of the codec is watched
+// for panics and loops.
 func PeekPrefix(r *bufio.Reader) ([]byte, error) {
 	b, err := r.Peek(bus.PrefixLen)
 	if n, invalid := FrameLen(bus.AnyFrameLen, b); err == nil && invalid == nil && n == 0 {

@@ -14,11 +14,11 @@ import (
 	"sync"
 )
 
-// Kind says how shared code has failed.
+// Kind says how the code that slotdiff shares with the bundled node has failed.
 type Kind int
 
 const (
-	// Panic is a panic.
+	// Panic is a call that panics.
 	Panic Kind = iota
 	// Loop is a call that does not return.
 	Loop
@@ -26,7 +26,7 @@ const (
 	Wrong
 )
 
-// Bug is a failure of shared code. It is not changed once it is recorded.
+// Bug is a panic, an endless loop or a wrong result in code that slotdiff shares with the bundled node. It is not changed once it is recorded.
 type Bug struct {
 	// Key is the same for all hits of one bug. For a panic it is also the key of the node's own crash, as in
 	// "panic runtime error: index out of range [N] with length N in bus.checkModule".
@@ -34,7 +34,7 @@ type Bug struct {
 	Kind Kind
 	// Report has the message and the stack, as Go prints them.
 	Report string
-	// Input has the bytes that the code was given. It is empty if the core has failed on a command or a tick.
+	// Input has the bytes that the code was given. It is empty if the bundled node's core has failed on a command or a tick.
 	Input []byte
 	// Stateful is set for a bug in the node's core, or in the codec when the core calls it. Reproducing such a bug may take earlier inputs as well as
 	// Input.
@@ -72,7 +72,7 @@ func recordWithCase(f *Bug, text []byte) *Bug {
 		for _, c := range found.listeners {
 			select {
 			case c <- struct{}{}:
-			default: // an earlier value is still to be read
+			default: // the channel still holds an earlier notification
 			}
 		}
 	}
@@ -97,10 +97,11 @@ func Watch() (faults <-chan struct{}, stop func()) {
 // Misjudged records that shared code has predicted a packet to be safe for Redis although the recording says that it is unsafe, or the reverse. text
 // is the case that sends the packet.
 func Misjudged(key, how string, packet, text []byte) {
-	_ = recordWithCase(&Bug{Key: key, Kind: Wrong, Report: key + ": " + how + "\n", Input: packet}, text) // the result is only the argument
+	_ = recordWithCase(&Bug{Key: key, Kind: Wrong, Report: key + ": " + how + "\n", Input: packet}, text) // it only returns its argument
 }
 
-// AttachCase gives the finding of a stateful bug the case that reproduces it. text is called only if the finding has no case yet.
+// AttachCase stores the case that reproduces a bug which needs earlier inputs as well ([Bug].Stateful). text is called only if the bug's finding
+// has no case yet.
 func (f *Bug) AttachCase(text func() []byte) {
 	found.Lock()
 	at := slices.IndexFunc(found.list, func(x *Finding) bool { return x.Key == f.Key && x.Stateful && x.Case == nil })
@@ -133,7 +134,8 @@ func Pending() bool {
 	return slices.ContainsFunc(found.list, func(f *Finding) bool { return !f.taken })
 }
 
-// Covered discards the panics that are also a reported crash of the target, so that one bug gives one finding. cause is the key of that crash.
+// Covered discards a recorded panic of shared code if a crash of the target with the same key has been reported, so that one bug gives one finding.
+// cause is the key of that crash.
 func Covered(cause string) {
 	Take(func(f *Bug) bool { return f.isNamedBy(cause) })
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// The fuzzers ask the codec which packets are safe to compare, so a codec that is wrong without failing could hold back the very packets that would
-// show it. This file therefore checks the codec's laws, which are the promises of its documentation.
+// The fuzzers ask the codec which packets are safe to compare, so a codec that is wrong without failing could suppress the very packets that would
+// show its bug. This file therefore checks the codec's laws, which are the promises of its documentation.
 
 // wrongCut returns a bug if frame and rest do not add up to input, or if frame is too short for a packet. A caller could loop on such a result.
 func wrongCut(input, frame, rest []byte) *Bug {
@@ -19,7 +19,7 @@ func wrongCut(input, frame, rest []byte) *Bug {
 	return wrong(input, "CutFrame does not divide its input", fmt.Sprintf("%d bytes give a packet of %d and a rest of %d", len(input), len(frame), len(rest)))
 }
 
-// wrong records and returns the bug that the codec has broken a law.
+// wrong records and returns a bug for a documented promise, law, that the codec has broken on an input.
 func wrong(input []byte, law, how string) *Bug {
 	return record(&Bug{Key: law, Kind: Wrong, Report: law + ": " + how + "\n", Input: input})
 }

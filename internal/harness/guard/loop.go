@@ -27,7 +27,7 @@ type stall struct {
 	since time.Duration // the processor time at the first tick
 }
 
-// lasts counts a tick, and reports whether the input has taken too long.
+// lasts is called at each tick, and reports whether the computation has stayed with the same input for so long that it counts as an endless loop.
 func (s *stall) lasts(input *[]byte) bool {
 	if input != s.input {
 		*s = stall{input: input, since: processorTime()}
@@ -49,7 +49,7 @@ var abandoned struct {
 }
 
 // maxAbandoned is the number of looping goroutines at which slotdiff gives up, because they occupy the machine. Only the node's core can loop so
-// often: after the codec's first loop, the screen catches its further loops (screen.go).
+// often: after the codec's first loop, a child process catches its further loops (screen.go).
 const maxAbandoned = 16
 
 // stackSamples is how often the stack of a looping goroutine is read. The innermost frame that all samples share is the function that contains the
@@ -61,7 +61,7 @@ const stackSamples = 12
 func sampleLoop() (id, stack string) {
 	abandoned.Lock()
 	defer abandoned.Unlock()
-	var shared []string // outermost first
+	var shared []string // the frames that all samples share, outermost first
 	for i := range stackSamples {
 		var frames []string
 		if id, frames = runningChild(); id == "" {

@@ -71,8 +71,8 @@ func supervise(work func(*Progress)) *Bug {
 // endlessLoop is the message of a loop's report.
 const endlessLoop = "endless loop"
 
-// blame turns a panic or a loop into a [Bug]. If the innermost function of this module on the stack is not shared with the node, the bug is
-// slotdiff's own, and blame panics.
+// blame turns a panic or a loop into a [Bug]. It looks at the innermost function of this module on the stack: if that is not code which slotdiff
+// shares with the bundled node, the bug is slotdiff's own, and blame panics.
 func blame(p *ownbug.Panic, heading string, input []byte) *Bug {
 	text := fmt.Sprintf("%s: %v\n\n%s", heading, p.Value, p.Stack)
 	report := crash.Final(text)

@@ -15,16 +15,18 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// In a column with a mode, such as MONITOR, each cell has its own connection. The cell sends its call and then a fence, a command with a known reply.
-// The cell's answer is all that arrives before that reply, so no cell waits for a message that may never come.
+// Some columns of a sheet first put the connection into a client mode, such as MONITOR. There, each cell has its own connection. The cell sends its
+// call and then a fence, a command with a known reply. The cell's answer is all that arrives before that reply, so no cell waits for a message that
+// may never come.
 
-// mode is a state of a connection that changes what its commands may do, or what it receives.
+// mode is a client mode: a state of a connection, such as MONITOR or SUBSCRIBE, that changes what its commands may do, or what it receives.
 type mode struct {
-	// command names the mode in causes.
+	// command, such as "CLIENT TRACKING", stands for the client mode in the names of causes.
 	command string
-	// enter is the command that enters the mode. It gets exactly one reply, which shows whether the server supports the mode.
+	// enter is the command that puts a connection into the client mode. It gets exactly one reply, which shows whether the server supports the
+	// mode.
 	enter Helper
-	// refusal is the start of the error for a command that the mode does not allow. It is empty if the mode allows all commands.
+	// refusal is the start of the error for a command that the client mode does not allow. It is empty if the mode allows all commands.
 	refusal string
 }
 
@@ -35,13 +37,13 @@ var (
 
 var modes = map[modifiers]*mode{
 	monitoring: {"MONITOR", Helper{[]string{"MONITOR"}, "+OK"}, "-ERR Replica can't interact with the keyspace"},
-	// The calls publish to this channel.
+	// The sheet's calls publish to the channel "1".
 	subscribed: {"SUBSCRIBE", Helper{Command: []string{"SUBSCRIBE", "1"}}, "-ERR Can't execute '"},
 	tracking:   {"CLIENT TRACKING", Helper{[]string{"CLIENT", "TRACKING", "ON"}, "+OK"}, ""},
 	silent:     {"CLIENT REPLY", repliesOn, ""},
 }
 
-// mode returns the column's mode, or nil if the column has none.
+// mode returns the client mode, such as MONITOR, in which the column sends its calls, or nil if it has none.
 func (c *Column) mode() *mode { return modes[c.modifiers&anyMode] }
 
 // NoReply is the first line of a cell's answer if the call has got no reply.
@@ -70,7 +72,7 @@ func isReply(v resp.Value) bool {
 	return !isMonitorLine(v)
 }
 
-// sendInMode returns the lines of the cell's answer.
+// sendInMode sends the cell's call on a new connection in the column's client mode, such as MONITOR, and returns the lines of the answer.
 func (c *Cell) sendInMode(s Server) ([]string, error) {
 	conn, err := s.Dial("")
 	if err != nil {
@@ -87,7 +89,7 @@ func (c *Cell) sendInMode(s Server) ([]string, error) {
 	if entered.IsError() {
 		return []string{m.enter.Command[0] + isRefused + s.Text(m.enter.Command, entered)[0]}, nil
 	}
-	if c.Column.has(tracking) && c.Row.Has(Writes) && c.keys != nil { // track the keys, for the call to invalidate
+	if c.Column.has(tracking) && c.Row.Has(Writes) && c.keys != nil { // read the keys, so that they are tracked and the call invalidates them
 		if _, err := conn.Do(append([]string{"EXISTS"}, c.keys...)...); err != nil {
 			return nil, err
 		}
@@ -112,8 +114,8 @@ func (c *Cell) sendInMode(s Server) ([]string, error) {
 	return lines, nil
 }
 
-// callInMode sends the call, and returns what arrives for it. In the silent mode, it turns replies on again after the call, so that the fence is
-// answered.
+// callInMode sends the call, and returns what arrives for it. Under CLIENT REPLY OFF, it turns replies on again after the call, so that the fence,
+// the command that marks the end of the answer, gets its reply.
 func (c *Cell) callInMode(conn *client.Conn) (received []resp.Value, err error) {
 	commands, resume := [][]string{c.Call}, repliesOn
 	switch {
@@ -123,7 +125,7 @@ func (c *Cell) callInMode(conn *client.Conn) (received []resp.Value, err error) 
 			resume = Helper{[]string{"RESET"}, "+RESET"}
 		}
 	case c.Row.Name == "CLIENT REPLY":
-	case conn.Serial && !c.Row.Has(Disrupts): // the fence must not arrive with the call
+	case conn.Serial && !c.Row.Has(Disrupts): // on this connection, no command may be pipelined behind the call
 		return conn.Pipeline(c.Call)
 	default:
 		return c.untilFence(conn, c.Call)
@@ -137,8 +139,8 @@ func (c *Cell) callInMode(conn *client.Conn) (received []resp.Value, err error) 
 	return received, err
 }
 
-// untilFence sends commands and then the fence, and returns what arrives before the fence's reply. A mode may refuse or queue the fence, whose reply
-// then cannot be recognized, so untilFence also counts the replies.
+// untilFence sends commands and then the fence, a command with a known reply, and returns what arrives before that reply. A client mode may refuse
+// or queue the fence, whose reply then cannot be recognized, so untilFence also counts the replies.
 func (c *Cell) untilFence(conn *client.Conn, commands ...[]string) (received []resp.Value, err error) {
 	var request []byte
 	due := 0
@@ -157,7 +159,7 @@ func (c *Cell) untilFence(conn *client.Conn, commands ...[]string) (received []r
 			return nil, err
 		case isMonitorLine(v) && bytes.HasSuffix(v.Str, []byte(strconv.Quote(fence[1]))):
 			continue
-		case v.IsError() && len(commands) == 1 && len(received) == 0: // one error replaces all confirmations
+		case v.IsError() && len(commands) == 1 && len(received) == 0: // a refused call gets one error, even SUBSCRIBE with several channels
 			due = 1
 		case isReply(v):
 			due--
@@ -218,9 +220,9 @@ func kindOfLine(lines []string) string {
 	return "a reply"
 }
 
-// blame returns the command to blame for two different answers in the mode, and the lines by which to name the difference. It blames the mode's
-// command, such as MONITOR, unless the reply to the call itself is wrong. Otherwise a server that lacks or ignores a mode would get one cause for
-// every command.
+// blame returns the command to blame for two different answers in this client mode, and the lines by which to name the difference. It blames the
+// command that enters the mode, such as MONITOR, unless the reply to the call itself is wrong. Otherwise a server that lacks or ignores a client
+// mode would get one cause for every command.
 func (m *mode) blame(command string, want, got []string) (_ string, wanted, given []string) {
 	if refusal, refused := strings.CutPrefix(got[0], m.enter.Command[0]+isRefused); refused {
 		return m.command, []string{cmp.Or(m.enter.Reply, "*3")}, []string{refusal}

@@ -12,7 +12,7 @@ import (
 // In a [ReadsBack] row, each call stores a value. The cell then reads, dumps and deletes its key. Unless the call is refused, the cell's answer has
 // those replies too, each line prefixed with its command, as in "GET: ".
 
-// readers has the commands that go through a whole value of each type.
+// readers has, for each type, the commands that read a whole value.
 var readers = map[string][][]string{
 	"string":     {{"GET", Key}},
 	"list":       {{"LRANGE", Key, "0", "-1"}, {"LINDEX", Key, "-1"}},
@@ -22,8 +22,8 @@ var readers = map[string][][]string{
 	"stream":     {{"XINFO", "STREAM", Key, "FULL"}, {"XREVRANGE", Key, "+", "-"}},
 }
 
-// readsBack reports whether the cell reads, dumps and deletes its key after the call. In a transaction, a script or a mode, a cell only sends its
-// call.
+// readsBack reports whether the cell reads, dumps and deletes its key after the call. In a transaction, a script or a client mode such as MONITOR,
+// a cell only sends its call.
 func (c *Cell) readsBack() bool {
 	return c.Row.Has(ReadsBack) && c.keys != nil && !c.Column.has(inMulti|inScript|anyMode)
 }
@@ -64,7 +64,7 @@ func (c *Cell) readBackLines(s Server, replies []resp.Value) []string {
 	return lines
 }
 
-// withoutOrder describes a payload in a way that does not depend on the order in which a hash table has its members.
+// withoutOrder describes a DUMP payload by its length and the sum of its bytes, which do not depend on the order of a hash table's members.
 func withoutOrder(dumped []byte) []byte {
 	p, _ := payload.Read(dumped)
 	sum := 0

@@ -7,10 +7,10 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// A crash ends a row, and makes the judge repeat the sheet several times. An [Unsafe] row may have dozens of calls on which every build fails, so
-// those calls are found beforehand and held back.
+// A crash ends a row of a sheet, and makes the judge repeat the sheet several times. An [Unsafe] row may have dozens of calls on which every
+// build fails, so those calls are found beforehand and are not sent.
 
-// Trial is a server on which the cells of [Unsafe] rows are tried.
+// Trial is a server on which the calls of [Unsafe] rows are tried in advance, to find those that crash or hang it.
 type Trial interface {
 	// Configure sends a command with which the sheet changes a setting.
 	Configure(command []string)
@@ -33,8 +33,8 @@ func unsafeRow(st *scenario.Step) *Row {
 	return nil
 }
 
-// HoldFatal returns a copy of sheet that holds back each call which the trial's server does not survive. Each such call becomes a held row of its
-// own, so that it is counted. The rows with the remaining calls lose the trait [Unsafe].
+// HoldFatal returns a copy of sheet that does not send the calls which crash or hang the server t. Each such call becomes a row of its own that
+// is marked as held back, so that it is counted. The rows with the remaining calls are no longer marked [Unsafe].
 func HoldFatal(sheet *scenario.Case, t Trial) (*scenario.Case, error) {
 	s, out := SheetOf(sheet), sheet.Clone()
 	for i := range out.Sections {
@@ -65,7 +65,8 @@ func setting(st *scenario.Step) []string {
 	return append([]string{st.Words[0].String()}, arguments(st)...)
 }
 
-// splitFatal returns a held row for each fatal call, and one row with the other calls if there are any.
+// splitFatal returns a row that is held back, and so not sent, for each call that crashes or hangs t. One further row has the other calls, if
+// there are any.
 func (r *Row) splitFatal(cells []Cell, t Trial) (parts []*Row) {
 	fatal := map[int]bool{}
 	for i := range cells {

@@ -18,7 +18,7 @@ var ExitMeanings = [...]string{
 	ExitNothing:      "usage or internal error, an incomplete run, or nothing was compared",
 }
 
-// Ending is everything that an exit code depends on. The zero value passes.
+// Ending is everything that a command's exit code depends on. The zero value gives exit code 0.
 type Ending struct {
 	// Cases counts the outcomes of all cases of a run or a merge, and Inputs counts the outcomes of a campaign's inputs. Either is nil if it does not
 	// apply. The table in outcome.go says which code each outcome asks for, and Policy has the flags that override the table.
@@ -30,15 +30,16 @@ type Ending struct {
 	// Earlier has the codes that were given before: to the shards of a merge, or in the summary that a command has already written.
 	Earlier []int
 
-	// StaleBaseline is set if --fail-stale has found an unused or expired entry.
+	// StaleBaseline is set if --fail-stale has found an unused or expired baseline entry.
 	StaleBaseline bool
 	// Unreached is set if --fail-unreached has found a new command or directive that no case has tested.
 	Unreached bool
-	// FailedCheck is set if a command's own check has failed. For example, replay has seen the bug before its report passed.
+	// FailedCheck is set if a command's own check has failed. For example, replay has seen the bug in an extra run, although the run that it
+	// reports has passed.
 	FailedCheck bool
 	// UndecidedCheck is set if a command's own check has had no result. For example, the target lacks a command that is needed to replay a bug.
 	UndecidedCheck bool
-	// Incomplete is set if --max-time or a signal has left an entry of the register open, such as a case. It is also set for an invalid case
+	// Incomplete is set if --max-time or a signal has left planned work, such as a case, without an outcome. It is also set for an invalid case
 	// file, and for any other error, such as a report that could not be written.
 	Incomplete bool
 
@@ -48,7 +49,7 @@ type Ending struct {
 	SharedCodeFailed bool
 }
 
-// ExitCode returns the exit code of a run, a campaign or a merge. No other code decides one.
+// ExitCode returns the exit code of a run, a campaign or a merge. It is the only function that decides an exit code.
 func ExitCode(e Ending) int {
 	switch compared := e.ofComparisons(); {
 	case e.SharedCodeFailed:
@@ -67,7 +68,7 @@ func ExitCode(e Ending) int {
 	return ExitOK
 }
 
-// ofComparisons returns the worst code that the outcomes and the earlier codes ask for.
+// ofComparisons returns the worst exit code that the outcomes of the cases and inputs, and the codes in Earlier, call for.
 func (e Ending) ofComparisons() int {
 	codes := slices.Clone(e.Earlier)
 	if e.Cases != nil && !e.EmptyShard {
@@ -89,8 +90,8 @@ func worst(codes []int) int {
 	return ExitOK
 }
 
-// RunExitCode returns the code that the outcomes of all cases of a run ask for. Too many excuses make the run inconclusive, even though
-// each would pass; [Counts.Doubt] in doubt.go has the limits, such as five [Rare] outcomes.
+// RunExitCode returns the code that the outcomes of all cases of a run ask for. Too many excused problems make the run inconclusive, even though
+// each alone would pass; [Counts.Doubt] in doubt.go has the limits, such as five [Rare] outcomes.
 func (c Counts) RunExitCode(p Policy) int {
 	code := c.ExitCode(p)
 	if code != ExitDifferent && c.Doubt(p) != "" {
@@ -117,11 +118,11 @@ func (c Counts) ExitCode(p Policy) int {
 	}
 	ask(c.Steps, p.KeepsUnclear && proves) // if nothing was compared, an unclear failure must count
 	ask(c.Ends, false)
-	ask(c.Facts, false) // a fact has no input that a later campaign could rerun
+	ask(c.Facts, false) // a fact of a snapshot has no input that a later campaign could rerun
 	return worst(asked)
 }
 
-// Policy holds the user's choices that bear on the exit code.
+// Policy holds the user's choices that affect the exit code.
 type Policy struct {
 	// OnlyNew lets inherited and fixed failures pass (--new).
 	OnlyNew bool `json:"new,omitempty"`

@@ -1,5 +1,5 @@
 package overview
 
-// Deleted stands in for the name of a function in the list of changed lines that have no coverage counter. It marks lines just before which code was
-// deleted.
+// Deleted marks a line just before which code was deleted, in the list of changed lines whose coverage cannot be measured. It stands in the place
+// of a function's name.
 const Deleted = "(deleted)"

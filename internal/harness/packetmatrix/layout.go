@@ -12,7 +12,7 @@ const (
 	IDLen        = 40
 	IPLen        = 46
 	BitmapLen    = 2048
-	// prefixLen is the signature and the length.
+	// prefixLen is the size of a packet's first two fields, the signature and the total length.
 	prefixLen = 8
 	// extAlign is the alignment of extensions: the length of each is a multiple of it.
 	extAlign = 8
@@ -39,7 +39,7 @@ const (
 	flagExtData = 4
 )
 
-// form says how the value of a field is written in a step.
+// form says how a step writes the value of a packet's field: as a number, a text or a list of slots.
 type form int
 
 const (

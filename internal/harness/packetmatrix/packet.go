@@ -22,7 +22,8 @@ type Packet struct {
 	cut int
 	// times is how often the packet is sent. If lead is not zero, a packet of that length and of an unknown type is sent first.
 	times, lead int
-	// Show is the view that the step reads besides CLUSTER NODES and CLUSTER INFO, or empty.
+	// Show is the further part of the receiver's state, such as nodes.conf, that the step reads besides CLUSTER NODES and CLUSTER INFO. It may be
+	// empty.
 	Show View
 }
 
@@ -106,7 +107,8 @@ func (p *Packet) hasType(s Scene) bool {
 // unknownType is a type that no dialect of the bus has.
 const unknownType = 77
 
-// Writes returns all that a step sends on its link, as one or two writes. The last write ends with the fence.
+// Writes returns all that a step sends on its link, as one or two writes. The last write ends with a [fence], a packet that shows whether the node
+// has kept the link open.
 func (p *Packet) Writes(s Scene) [][]byte {
 	var lead []byte
 	if p.lead > 0 {
@@ -126,11 +128,11 @@ func (p *Packet) Writes(s Scene) [][]byte {
 // shows that the node has kept the link open.
 type fence struct {
 	typ uint64
-	// counter is the name under which CLUSTER INFO counts the fence's type.
+	// counter is the name under which CLUSTER INFO counts packets of this type, such as "mfstart".
 	counter string
 }
 
-// fence returns a fence of another type than the packet's, so that their counts stay apart.
+// fence returns the [fence] to send after p. It has another type than p, so that CLUSTER INFO counts the two separately.
 func (p *Packet) fence() fence {
 	if p.typ == typeMFStart {
 		return fence{typeAuthAck, "auth-ack"}
@@ -169,10 +171,10 @@ func (p *Packet) build(s Scene) ([]byte, error) {
 	return b.packet, nil
 }
 
-// appendedNumbers has the size of the number that each word appends.
+// appendedNumbers maps each word that appends a number to a packet, such as u32, to the number's size in bytes.
 var appendedNumbers = map[string]int{"u8": 1, "u32": 4, "u64": 8}
 
-// otherWords are the words that set no field.
+// otherWords are the words of an "inject" step that do something other than set a field.
 var otherWords = []string{"gossip", "ext", "bytes", "u8", "u32", "u64", "bitmap", "size", "truncate", "cut", "times", "lead", "show"}
 
 func (b *builder) apply(key, value string) (err error) {
@@ -229,7 +231,7 @@ func (b *builder) resize(value string) error {
 		return err
 	}
 	b.packet = append(b.packet, make([]byte, max(0, size-len(b.packet)))...)[:size]
-	clear(b.latest) // the latest entry or extension may have been cut off
+	clear(b.latest) // the latest gossip entry or extension may have been cut off
 	return nil
 }
 
@@ -246,7 +248,7 @@ func (b *builder) set(key, value string) error {
 	if part, _, ofPart := strings.Cut(key, "."); ofPart {
 		start, exists := b.latest[part]
 		if !exists && part == "ext" && b.scene.NoSecret {
-			return nil // the extension was left out
+			return nil // the secret's extension was left out for this dialect
 		} else if !exists {
 			return fmt.Errorf("no %s= comes before it", part)
 		}
@@ -254,7 +256,7 @@ func (b *builder) set(key, value string) error {
 	}
 	content, err := b.encode(f.form, f.size, value)
 	if f.size == IPLen {
-		clear(b.packet[f.offset:][:f.size]) // an id is not cleared: its tail is unique to the step
+		clear(b.packet[f.offset:][:f.size]) // only addresses are cleared: an id keeps its tail, which is unique to the step
 	}
 	copy(b.packet[f.offset:], content)
 	b.announced = b.announced || key == "totlen"

@@ -18,7 +18,8 @@ type Scene struct {
 	NoSecret bool
 }
 
-// The nodes of a scene have ports on which nothing listens, so the receiver gets no packet that the step has not sent.
+// deadPort and deadBusPort are the ports of the nodes that a step makes up, such as {sender}. Nothing listens on them, so the receiver gets no
+// packet that the step has not sent.
 const (
 	deadPort    = 1
 	deadBusPort = 2
@@ -28,12 +29,12 @@ const (
 // the packet, whatever its type.
 const senderEpoch = 2
 
-// peerEpoch is the config epoch of the peer, as the set-up of a sheet has it.
+// peerEpoch is the config epoch that a sheet's set-up gives to its puppet, the one peer that the receiver knows.
 const peerEpoch = 1
 
 // The placeholders that a step may use for ids.
 const (
-	// sender and other are masters that the peer has introduced.
+	// sender and other are made-up masters that the sheet's puppet has introduced to the receiver by gossip.
 	sender = "{sender}"
 	other  = "{other}"
 	// stranger is unknown to the receiver.
@@ -44,9 +45,9 @@ const (
 
 var placeholders = []string{sender, other, stranger, shard, secret}
 
-// value returns the 40 bytes of a placeholder.
+// value returns the 40 bytes that a placeholder, such as {sender}, stands for in this step.
 func (s Scene) value(placeholder string) string {
-	if placeholder == secret { // the smallest secret wins, so each is below any random or earlier one
+	if placeholder == secret { // a node keeps the smallest secret, so each must be below any random or earlier one
 		return fmt.Sprintf("+%039d", 999_999-s.Number)
 	}
 	// The leading zeros keep an id below the receiver's id. The order of two ids decides which node takes a new epoch when their config epochs
@@ -55,7 +56,7 @@ func (s Scene) value(placeholder string) string {
 	return fmt.Sprintf("%033d%s%06d", 0, kind, s.Number)
 }
 
-// expand replaces the placeholders in a text.
+// expand replaces each placeholder in a text, such as {sender}, with its id for this step.
 func (s Scene) expand(text string) string {
 	for _, p := range placeholders {
 		if strings.Contains(text, p) {
@@ -65,7 +66,7 @@ func (s Scene) expand(text string) string {
 	return text
 }
 
-// fold is the reverse of [Scene.expand].
+// fold replaces this step's ids in a text with their placeholders, such as {sender}. It is the reverse of [Scene.expand].
 func (s Scene) fold(text string) string {
 	for _, p := range placeholders {
 		text = strings.ReplaceAll(text, s.value(p), p)
@@ -101,12 +102,12 @@ func withGossip(packet []byte, id string) []byte {
 	return append(packet, entry...)
 }
 
-// Heartbeat returns a PING of the peer that changes nothing.
+// Heartbeat returns a PING in the name of the known peer, s.Peer, that changes nothing.
 func (s Scene) Heartbeat() []byte {
 	return header(typePing, s.Peer, peerEpoch, s.PeerPort, s.PeerBusPort)
 }
 
-// Introduction returns the PING with which the peer makes {sender} and {other} known.
+// Introduction returns the PING in which the known peer, s.Peer, gossips about {sender} and {other}, so that the receiver knows them.
 func (s Scene) Introduction() []byte {
 	b := withGossip(withGossip(s.Heartbeat(), s.value(sender)), s.value(other))
 	putNumber(b, "totlen", uint64(len(b)))

@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
-// Verb is the word of a step that sends a packet of the matrix.
+// Verb is the keyword of a step that sends one packet of the packet matrix.
 const Verb = "inject"
 
 // The folders of the sheets in a checkout.
@@ -27,17 +27,18 @@ const (
 	area      = "packets"
 )
 
-// What Redis does with an unsafe packet, as its sheet records it. A further line may name the row in the table of bugs.
+// These are the first lines of an unsafe packet's expected block, which say what Redis does with the packet. A further line may name the
+// bug in the table of known bugs.
 const (
 	Fails       = "crashes or hangs"
 	ReadsBeyond = "reads beyond the packet"
 	Corrupts    = "corrupts its state"
 )
 
-// BugWord begins the line of an unsafe packet's expected block that names a row in the table of bugs.
+// BugWord begins the line of an unsafe packet's expected block that names the bug in the table of known bugs.
 const BugWord = "bug "
 
-// BugOf returns the row in the table of bugs that is recorded for an unsafe packet, or "".
+// BugOf returns the name of the known bug that is recorded for an unsafe packet, or "".
 func BugOf(packet *scenario.Step) string {
 	for _, line := range packet.Expect {
 		if name, found := strings.CutPrefix(line, BugWord); found {
@@ -47,12 +48,12 @@ func BugOf(packet *scenario.Step) string {
 	return ""
 }
 
-// IsStep reports whether a step sends a packet of the matrix.
+// IsStep reports whether a step is an "inject" step, which sends one packet of the packet matrix.
 func IsStep(st *scenario.Step) bool {
 	return len(st.Words) > 2 && len(st.Words[0].Parts) == 1 && st.Words[0].Parts[0].Lit == Verb
 }
 
-// IsSheet reports whether a case has a step that sends a packet of the matrix.
+// IsSheet reports whether a case has an "inject" step, and so is part of the packet matrix.
 func IsSheet(c *scenario.Case) bool { return slices.ContainsFunc(c.StepList(), IsStep) }
 
 // Of returns the name of the node that gets the packet of a step, and the packet. The words are those after the verb.
@@ -106,7 +107,7 @@ var recorded = sync.OnceValue(func() map[string][]string {
 	return harms
 })
 
-// load returns the cases in a folder, each with a prefix before the name of its file.
+// load returns the cases in a folder. Each is named by prefix and the name of its file.
 func load(fsys fs.FS, dir, prefix string) ([]*scenario.Case, error) {
 	files, err := fs.Glob(fsys, dir+"/*"+scenario.Ext)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 // View is a part of the receiver's state that a step reads in addition to CLUSTER NODES and CLUSTER INFO.
 type View string
 
-// The views.
+// The values of [View].
 const (
 	// Conf is nodes.conf, the only view that shows node names, shard ids and TLS ports.
 	Conf View = "conf"
@@ -32,7 +32,7 @@ const (
 
 var views = []View{Conf, Shards, Pong, Messages}
 
-// Subscriber names the connection that the view [Messages] reads.
+// Subscriber is the name of the client connection on which a step with show=messages reads the published messages.
 const Subscriber = "subscriber"
 
 // State is what a receiver shows before or after a packet. The fields of the views that a step does not read are zero.
@@ -84,7 +84,8 @@ func addOffsets(nodes map[string]map[string]string, v resp.Value) {
 	}
 }
 
-// Strangers returns the nodes to forget after a step: all but the receiver and the peer.
+// Strangers returns the nodes that the receiver must forget after a step, so that the next step starts from the same state: all but the receiver
+// itself and s.Peer.
 func (s Scene) Strangers(after *State) (ids []string) {
 	for id, node := range after.nodes() {
 		if id != s.Peer && !strings.Contains(node["flags"], "myself") {
@@ -105,7 +106,7 @@ func (s Scene) Changes(p *Packet, before, after *State) (lines []string) {
 	for _, run := range messageRuns(after.Messages) {
 		add("message", run)
 	}
-	slices.SortStableFunc(lines[1:], func(a, b string) int { return strings.Compare(nameIn(a), nameIn(b)) }) // some come in hash table order
+	slices.SortStableFunc(lines[1:], func(a, b string) int { return strings.Compare(nameIn(a), nameIn(b)) }) // some lines come in hash table order
 	return lines
 }
 
@@ -188,8 +189,8 @@ func (s Scene) nameOf(id string, node map[string]string) string {
 	return "new"
 }
 
-// addExtensions adds the effects of the packet that only the extensions of a PONG show: a changed secret, and how long the nodes of the scene stay
-// forgotten.
+// addExtensions adds the effects of the packet that only the extensions of a PONG show: a changed secret, and for how long the step's made-up
+// nodes, such as {other}, stay forgotten.
 func (s Scene) addExtensions(add func(name, value string), before, after []byte) {
 	var oldSecret string
 	for typ, payload := range extensions(before) {
@@ -235,7 +236,7 @@ func roughly(ttl []byte) string {
 	return fmt.Sprintf("about %d", (seconds+500)/1000*1000)
 }
 
-// messageRuns returns a line for each run of equal messages.
+// messageRuns returns a line for each published message. Equal messages in a row share one line, with their count.
 func messageRuns(messages []resp.Value) (lines []string) {
 	for len(messages) > 0 {
 		n := 1

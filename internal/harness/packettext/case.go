@@ -10,11 +10,12 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// MaxFrames limits the steps that send one input. Each packet gets its own step, and the last allowed step sends all remaining bytes at once.
+// MaxFrames limits the number of steps in which a case sends a raw input. Each packet gets its own step, and the last allowed step sends all
+// remaining bytes at once.
 const MaxFrames = 64
 
-// Case returns the text of a case that sends an input to the target alone: first as a stranger, and then as a node that the target has met, because
-// servers read more of a known sender's packet. comment becomes the first line of the case.
+// Case returns the text of a case that sends an input to the target alone: first from a peer that the target does not know, and then from a peer
+// that the target has met, because servers read more of a known sender's packet. comment becomes the first line of the case.
 func Case(comment string, input []byte) []byte {
 	var b bytes.Buffer
 	step := func(text, answer string) { fmt.Fprintf(&b, "%s\n----\n%s\n\n", text, answer) }

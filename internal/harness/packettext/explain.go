@@ -14,7 +14,7 @@ func Explain(frame []byte) string {
 	d, name := bus.Detect(frame), "a frame"
 	if bus.IsLight(frame) {
 		name = "light " + bus.View(frame).BaseType().String()
-	} else if len(frame) >= bus.LightHeaderLen { // the full header has its type within those bytes too
+	} else if len(frame) >= bus.LightHeaderLen { // a full header has its type within the length of Valkey's light header too
 		name = bus.View(frame).Type().String()
 	}
 	text := fmt.Sprintf("%s of %d bytes", name, len(frame))

@@ -50,7 +50,7 @@ func mend(v bus.View) (mended bus.View, rest []byte) {
 		return mended, nil
 	}
 	body, text := mended[bus.HeaderLen:], uint32(size-least)
-	if v.Type() != bus.TypeModule { // the channel comes first
+	if v.Type() != bus.TypeModule { // in PUBLISH and PUBLISHSHARD, the channel comes before the message
 		channel := min(text, binary.BigEndian.Uint32(body))
 		binary.BigEndian.PutUint32(body, channel)
 		text -= channel

@@ -20,7 +20,7 @@ func Spell(d bus.Dialect, tmpl bus.Header, frame []byte) (words, lines []string)
 	return spell(d, &tmpl, frame)
 }
 
-// spell is [Spell]. Without a template, the words set every field.
+// spell is [Spell] with an optional header template. If template is nil, the words set every field.
 func spell(d bus.Dialect, template *bus.Header, frame []byte) (words, lines []string) {
 	tmpl := *cmp.Or(template, new(bus.Header))
 	base := frame
@@ -48,7 +48,7 @@ func spell(d bus.Dialect, template *bus.Header, frame []byte) (words, lines []st
 	return append(words, patches(built, frame)...), lines
 }
 
-// inHex returns the words of a send step that depend on neither a template nor the codec.
+// inHex returns the words of a send step that gives the whole frame in hexadecimal, and so depends on neither a header template nor the codec.
 func inHex(frame []byte) []string {
 	return []string{"PING", "truncate=0", "append=" + hex.EncodeToString(frame)}
 }
@@ -85,7 +85,7 @@ func spellPacket(d bus.Dialect, tmpl bus.Header, p *bus.Packet, frame []byte, al
 // plain matches a field of text that needs no quotes in a case.
 var plain = lazyre.New(`^([0-9a-zA-Z.:][0-9a-zA-Z.:-]*)?\x00*$`)
 
-// keepPlain overwrites field with other, unless field can be written without quotes.
+// keepPlain leaves a text field of a header as it is if a case can write it without quotes. Otherwise it overwrites the field with other.
 func keepPlain(field, other []byte) {
 	if !plain.Match(field) {
 		copy(field, other)
@@ -100,7 +100,7 @@ func textOf(d bus.Dialect, p *bus.Packet, frame []byte) []string {
 	return strings.Split(strings.TrimRight(string(text), "\n"), "\n")
 }
 
-// split separates the text form into header words and body lines.
+// split separates the text form of a packet into the words of its header and the lines of its body.
 func split(text []string) (head, body []string) {
 	head = strings.Fields(text[0])[1:]
 	for _, l := range text[1:] {
@@ -113,7 +113,7 @@ func split(text []string) (head, body []string) {
 	return head, body
 }
 
-// patches returns the words that turn have into want.
+// patches returns the words of a send step, such as raw@OFFSET=HEX, that turn the bytes have into want.
 func patches(have, want []byte) (words []string) {
 	if len(have) > len(want) {
 		words = append(words, fmt.Sprintf("truncate=%d", len(want)))
@@ -126,7 +126,7 @@ func patches(have, want []byte) (words []string) {
 			continue
 		}
 		end, last := i+1, i+1
-		for end < len(have) && end-last < 8 && !unchangedAddress(end) { // the puppet fills in its own ports
+		for end < len(have) && end-last < 8 && !unchangedAddress(end) { // never patch an unchanged address: the puppet fills in its own ports
 			if have[end] != want[end] {
 				last = end + 1
 			}

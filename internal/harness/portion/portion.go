@@ -16,8 +16,8 @@ func Among(ctx context.Context, episodes uint64) context.Context {
 // Episodes returns the number of episodes that was given to [Among]. It is zero outside a gate.
 func Episodes(ctx context.Context) uint64 { return runenv.Of(ctx).GateEpisodes }
 
-// Of returns the share of all that belongs to episode number, out of episodes. Neighboring inputs tend to cost the same, so they go to episodes that
-// are far apart, which balances the shards.
+// Of returns the inputs of all that the episode with this number must send, if they are divided among the given number of episodes. Neighboring
+// inputs tend to cost the same, so they go to episodes that are far apart, which balances the shards.
 func Of[T any](all []T, number, episodes uint64) (own []T) {
 	for i, input := range all {
 		if uint64(i)*stride%episodes == number {

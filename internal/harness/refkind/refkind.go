@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Kind is the kind of reference.
+// Kind says what the target is compared with: nothing, a recording, a trusted server or another build.
 type Kind int
 
 const (
@@ -40,7 +40,7 @@ func OfFuzzer(reference oracle.Driver, onlyNew bool) Kind {
 	return OfLive(onlyNew)
 }
 
-// OfStored returns the kind that a summary records. reference is nil if no live reference has run.
+// OfStored returns the kind of reference that a stored summary records. reference is nil if no live reference has run.
 func OfStored(reference *oracle.Identity, p outcome.Policy) Kind {
 	if reference == nil && !p.OnlyNew {
 		return Recorded

@@ -14,39 +14,41 @@ const (
 	KindEpisode Kind = "episode"
 	// KindTrial is the work that remains for a case which already has a result: the case's later steps, or the reruns that a difference needs.
 	KindTrial Kind = "trial"
-	// KindCounter is a counter that differs between two builds in a case, and has not had its trial.
+	// KindCounter is a server's counter, such as one in INFO, that differs between two builds in a case, and has not had its reruns yet.
 	KindCounter Kind = "counter"
-	// KindFailure is a crash, a hang or a sanitizer's report that no ruling covers.
+	// KindFailure is a crash, a hang or a sanitizer's report that the judge has not ruled on.
 	KindFailure Kind = "failure"
 	// KindWaiting is a failure that an earlier campaign has left unconfirmed.
 	KindWaiting Kind = "waiting"
 )
 
-// Entry is something that a run must account for. It is stored in summary.json if it is still open at the end.
+// Entry is a piece of work, such as a case or an episode, that a run must bring to an outcome. It is open until it has one, and is stored in
+// summary.json if it is still open at the end.
 type Entry struct {
 	// Kind is empty in a public summary, which must not say where a server has crashed.
 	Kind Kind `json:"kind,omitempty"`
-	// Input names what must run again to close the entry: a case, or the fuzzer of an episode. For a failure, it may also name a probe, or be empty.
+	// Input names what must run again to give the work an outcome: a case, or the fuzzer of an episode. For a failure, it may also name a probe, or
+	// be empty.
 	Input string `json:"input,omitempty"`
 	// Detail tells the entries of one input apart: the mode of a case, the number of an episode, or the signature of a failure.
 	Detail string `json:"detail,omitempty"`
 }
 
-// Entries has the open entries of one run. Anyone may open an entry, and only package judge closes one, so whatever an engine drops stays
-// open. The zero value is ready to use, and safe for concurrent use.
+// Entries lists the work of one run that has no outcome yet. Anyone may open an entry, and only package judge closes one, so whatever an engine
+// drops stays open. The zero value is ready to use, and safe for concurrent use.
 type Entries struct {
 	mu   sync.Mutex
 	open []Entry
 }
 
-// Open adds an entry. An entry that is opened twice, as a case is with --times, must be closed twice.
+// Open adds a piece of work that has no outcome yet. An entry that is opened twice, as a case is with --times, must be closed twice.
 func (l *Entries) Open(e Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.open = append(l.open, e)
 }
 
-// CloseEntry closes an entry. Only package judge may call it, so that nothing is closed without an outcome.
+// CloseEntry removes a piece of work that has got its outcome. Only package judge may call it, so that nothing is closed without an outcome.
 func (l *Entries) CloseEntry(e Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -55,7 +57,8 @@ func (l *Entries) CloseEntry(e Entry) {
 	}
 }
 
-// StillOpen returns the open entries of some kinds, or of all if none is given, in the order in which they were opened.
+// StillOpen returns the work of the given kinds that has no outcome yet, or that of all kinds if none is given, in the order in which it was
+// opened.
 func (l *Entries) StillOpen(kinds ...Kind) (open []Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -67,7 +70,8 @@ func (l *Entries) StillOpen(kinds ...Kind) (open []Entry) {
 	return open
 }
 
-// OpenUnruled opens an entry for each failure of the target that no ruling covers. A run calls it once, after its last trial.
+// OpenUnruled lists, as work without an outcome, each failure of the target that the judge has not ruled on. A run calls it once, after its last
+// trial.
 func (l *Entries) OpenUnruled(r Register) {
 	for _, row := range r.Unruled() {
 		l.Open(Entry{Kind: KindFailure, Input: row.Input.Name, Detail: row.Signature.String()})

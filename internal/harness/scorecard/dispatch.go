@@ -6,15 +6,15 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// dispatchGroup is the scorecard's group for the answers that a server gives before it executes a command, such as -MOVED. Such an answer says
-// nothing about the command itself.
+// dispatchGroup is the group of rows in the compatibility table for the answers that a server gives before it executes a command, such as -MOVED.
+// Such an answer says nothing about the command itself.
 const dispatchGroup = "before the command"
 
-// RepliesOff is the row for the calls that get no reply because of CLIENT REPLY OFF.
+// RepliesOff is the compatibility table's row for the calls that get no reply because of CLIENT REPLY OFF.
 const RepliesOff = "replies off"
 
-// dispatch has the rows of dispatchGroup other than RepliesOff, each with a pattern for the reference's answers that belong to the row
-// (server.c:processCommand, script.c:scriptCall).
+// dispatch has the compatibility table's rows for answers that come before a command is executed, other than RepliesOff. Each has a pattern for the
+// reference's answers that belong to the row (server.c:processCommand, script.c:scriptCall).
 var dispatch = []struct {
 	row    string
 	answer *lazyre.Regexp
@@ -30,8 +30,8 @@ var dispatch = []struct {
 	{"in a script", lazyre.New(`^-ERR (Script attempted to |This \w+ command is not allowed from script|Unable to execute command '|Command '\S+' in script )`)},
 }
 
-// DispatchRow returns the scorecard's row for an answer that the reference has given before executing the command, such as "redirect" for -MOVED. It
-// returns "" for an answer of the command itself.
+// DispatchRow returns the compatibility table's row for an answer that the reference has given before executing the command, such as "redirect" for
+// -MOVED. It returns "" for an answer of the command itself.
 func DispatchRow(firstLine string) string {
 	if !strings.HasPrefix(firstLine, "-") && !strings.HasPrefix(firstLine, "+") {
 		return ""
@@ -45,7 +45,7 @@ func DispatchRow(firstLine string) string {
 	return ""
 }
 
-// IsDispatchRow reports whether a row counts answers that a server gives before it executes the command.
+// IsDispatchRow reports whether a row of the compatibility table counts answers that a server gives before it executes the command.
 func IsDispatchRow(name string) bool {
 	for _, d := range dispatch {
 		if d.row == name {

@@ -56,7 +56,8 @@ func Of(c *scenario.Case) map[int]time.Duration {
 	return out
 }
 
-// Line returns the table's line for a case. times has the duration of each wait by the step's line number, and is rounded to seconds.
+// Line returns the line for a case in the table of wait times. times has the duration of each wait by the step's line number, which Line rounds to
+// seconds.
 func Line(c *scenario.Case, times map[int]time.Duration) string {
 	out, keyOf := c.Name(), keys(c)
 	for _, st := range c.Steps() {
