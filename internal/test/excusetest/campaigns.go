@@ -15,11 +15,11 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// This file has what the scenes of all fuzzers share.
+// This file has the helpers that the TestExcuses of all fuzzers share.
 
-// Lacking notes in env that the target lacks a feature, as the probe does, and returns the lacks for the campaign's options. With
-// [outcome.AcceptedLack] a baseline accepts that lack. With [outcome.ReferenceLacks] the reference has it too, which only the probe of two
-// builds finds out.
+// Lacking notes in env that the target lacks a feature, as the probe does, and returns the missing features for the campaign's options. If
+// excuse is [outcome.AcceptedLack], a baseline accepts that the feature is missing. If it is [outcome.ReferenceLacks], the reference lacks
+// the feature too, which only the probe of two builds finds out.
 func Lacking(t *testing.T, env *campaign.Env, kind refkind.Kind, missing feature.Set, excuse outcome.Outcome) []campaign.Lack {
 	t.Helper()
 	env.Server.Lacks |= missing
@@ -39,8 +39,8 @@ func Lacking(t *testing.T, env *campaign.Env, kind refkind.Kind, missing feature
 	return accepting.Lacking(missing)
 }
 
-// OutOfTime passes on the result of an episode whose context a scene may have canceled. That stands for the end of the campaign's time, which
-// no test can place at a given step, so it is no error.
+// OutOfTime passes on the result of an episode, but drops the error of a canceled context. A test cancels the context to simulate the end of
+// the campaign's time, which it could not otherwise place at a given step.
 func OutOfTime[Candidate any](stats campaign.Stats, found []Candidate, err error) (campaign.Stats, []Candidate, error) {
 	if errors.Is(err, context.Canceled) {
 		err = nil

@@ -12,18 +12,19 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// This file runs the cells of the table.
+// This file runs the tests that excuses.txt describes: one run for each line, kind of reference and injected fault.
 
-// Result is what became of one run. Report is shown if the result is not what the table says.
+// Result is what became of one run with an injected fault. Report is shown if the result is not what excuses.txt says.
 type Result struct {
 	outcome.Counts
 	ExitCode int
 	Report   string
 }
 
-// Cross runs every cell of an engine's rows, with each of the row's kinds of reference. Every row must have a scene in scenes, and every scene must
-// have a row. Unless a row is idle, one of its runs must count its excuse. Every outcome of a run that passes must have a row for that engine and
-// kind of reference, so a mechanism that reuses the outcome of another engine needs a row of its own.
+// Cross tests the rows of excuses.txt that belong to an engine. It calls run for each fault that a row injects, with each of the row's kinds of
+// reference. Every row must have a scene (a test set-up) in scenes, and every scene must have a row. Unless [Row].Idle is set, one of a row's runs
+// must count the row's excuse. Every outcome of a run that passes must have a row for that engine and kind of reference, so a mechanism that reuses
+// the outcome of another engine needs a row of its own.
 func Cross[Scene any](t *testing.T, engine Engine, scenes map[string]Scene, run func(*testing.T, Scene, refkind.Kind, Fault) Result) {
 	t.Helper()
 	unused := maps.Clone(scenes)
@@ -68,7 +69,7 @@ func (row Row) check(t *testing.T, kind refkind.Kind, run func(*testing.T, Fault
 	}
 	var cells sync.WaitGroup
 	for _, f := range row.planted() {
-		if row.Engine == Bus { // its cells mostly wait in real time, so -parallel should not limit them
+		if row.Engine == Bus { // the runs on the bus mostly wait in real time, so -parallel should not limit them
 			cells.Go(func() { t.Run(cmp.Or(string(f), "no fault"), func(t *testing.T) { cell(t, f) }) })
 		} else {
 			cell(t, f)
@@ -83,8 +84,8 @@ func (row Row) check(t *testing.T, kind refkind.Kind, run func(*testing.T, Fault
 	}
 }
 
-// planted returns the faults with which the scene runs. A row marked "never" has no cells, and takes the faults of the first row of its scene that
-// has cells.
+// planted returns the faults that are injected for a row of excuses.txt. A row marked "never" lists none, and takes the faults of the first other
+// row with the same test set-up.
 func (row Row) planted() []Fault {
 	if row.Never {
 		rows := Rows()
@@ -93,7 +94,7 @@ func (row Row) planted() []Fault {
 	return slices.Sorted(maps.Keys(row.Passes))
 }
 
-// withoutRow returns the counted excuses that the table does not list for an engine and a kind of reference.
+// withoutRow returns the outcomes in counts, other than equal, for which excuses.txt has no row with this engine and kind of reference.
 func withoutRow(counts outcome.Counts, engine Engine, kind refkind.Kind) (unlisted []outcome.Outcome) {
 	if engine.References() == nil {
 		return nil

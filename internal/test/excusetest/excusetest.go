@@ -1,5 +1,6 @@
-// Package excusetest crosses every kind of fault with every outcome that lets a run pass. excuses.txt says which cells must fail, and the manual's
-// list of what slotdiff misses is generated from the other cells.
+// Package excusetest tests which injected faults each excuse can hide. An excuse is an outcome that lets a run pass, such as a mask or a baseline
+// entry. excuses.txt says which combinations of excuse and fault must fail, and the manual's list of what slotdiff misses is generated from the
+// others.
 //
 // Injecting the faults is left to one TestExcuses for each engine. That test is in this package for cases, in fuzz/swarm/internal/engine for the
 // swarm, in fuzz/cluster and fuzz/commands for those fuzzers, in fuzz/bus for all that needs a real bus link, and in cmd/slotdiff for a sample on
@@ -38,7 +39,8 @@ func Faults() []Fault {
 // ErrorReply is what the fault Error answers.
 const ErrorReply = "-ERR internal error"
 
-// Number returns what a target answers in the place of the right number. random is not negative.
+// Number returns the number that a target with the fault f answers in the place of right. random, which must not be negative, makes a
+// [VaryingValue] vary.
 func (f Fault) Number(right, random int64) int64 {
 	const far = 1_000_000
 	switch f {
@@ -51,10 +53,10 @@ func (f Fault) Number(right, random int64) int64 {
 	}
 }
 
-// Engine says what runs a row.
+// Engine says which test runs a row of excuses.txt: that of the cases, of one fuzzer, or of real Redis.
 type Engine string
 
-// The engines. Unplanted is for a place that no test has a server for.
+// The values of [Engine]. Unplanted is for a situation that no test has a server for, so that no fault is injected there.
 const (
 	Cases     Engine = "case"
 	Swarm     Engine = "swarm"
@@ -65,7 +67,8 @@ const (
 	Unplanted Engine = "none"
 )
 
-// References returns the kinds of reference that an engine can have. Redis is a sample of the other engines, so it need not cover any.
+// References returns the kinds of reference that an engine can have. The engine Redis only repeats a sample of the other engines' rows, so it need
+// not cover any kind.
 func (e Engine) References() []refkind.Kind {
 	switch e {
 	case Cases:
@@ -79,29 +82,30 @@ func (e Engine) References() []refkind.Kind {
 	}
 }
 
-// Row is one place to which an excuse applies.
+// Row is a line of excuses.txt, for one excuse: a situation in which that outcome lets a run pass, and which injected faults pass there too.
 type Row struct {
 	Engine Engine
-	// Scene names the set-up in the engine's test, and Where describes it for the manual. For [Unplanted], Scene lists engines.
+	// Scene names the set-up in the engine's test, and Where describes it for the manual. For an [Unplanted] row, which has no set-up, Scene lists
+	// the engines that the row covers.
 	Scene, Where string
 	Excuse       outcome.Outcome
-	// References has the kinds of reference with which the scene runs. It is empty if the row has no scene.
+	// References has the kinds of reference with which the row is tested. It is empty if the row has no test set-up.
 	References []refkind.Kind
-	// Passes has the cells that are planted, and whether their runs exit with 0. The zero Fault is the run without a fault.
+	// Passes has each fault that is injected, and whether the run with that fault exits with 0. The zero Fault is the run without a fault.
 	Passes map[Fault]bool
-	// Idle is set if the scene comes close to the excuse, but no run has to end with that excuse.
+	// Idle is set if the test's set-up comes close to the row's excuse, but no run has to end with that excuse.
 	Idle bool
 	// Never is set if the excuse does not apply with these kinds of reference. Passes is then empty.
 	Never bool
 }
 
-// neverCells stands in the place of the cells of a row that has [Row].Never set.
+// neverCells is the word that a line of excuses.txt has in the place of its results for each fault, if [Row].Never is set.
 const neverCells = "never"
 
 //go:embed excuses.txt
 var table string
 
-// Rows returns the table.
+// Rows parses excuses.txt. A line that names several excuses gives a row for each.
 func Rows() (rows []Row) {
 	for line := range strings.Lines(table) {
 		if strings.HasPrefix(line, "#") || strings.TrimSpace(line) == "" {
@@ -126,7 +130,7 @@ func Rows() (rows []Row) {
 	return rows
 }
 
-// cellFaults has the fault of each cell of a line.
+// cellFaults has the fault that each character of the CELLS column in excuses.txt stands for. The first is the run without a fault.
 var cellFaults = append([]Fault{""}, Faults()...)
 
 func parseCells(cells string) map[Fault]bool {
@@ -155,7 +159,7 @@ func parseReferences(list string) (kinds []refkind.Kind) {
 	return kinds
 }
 
-// Missed lists the faults with which a run passes.
+// Missed lists the injected faults with which a run of this row still passes.
 func (row Row) Missed() []Fault {
 	return slices.DeleteFunc(Faults(), func(f Fault) bool { return !row.Passes[f] })
 }

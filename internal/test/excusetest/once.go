@@ -8,7 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// Once returns a function for [Cross] that runs each cell only once, even if several rows have its scene. Scenes that print alike count as one.
+// Once wraps the function run of [Cross], so that each combination of test set-up, kind of reference and fault runs only once, even if several
+// rows share it. Set-ups that print alike count as one.
 func Once[Scene any](run func(*testing.T, Scene, refkind.Kind, Fault) Result) func(*testing.T, Scene, refkind.Kind, Fault) Result {
 	type cell struct {
 		sync.Mutex

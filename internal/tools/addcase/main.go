@@ -50,7 +50,7 @@ type adder struct {
 	goCommand func(stdout io.Writer, args []string) error
 }
 
-// add creates the file of a case, or does the steps for it, beginning with the one called from.
+// add creates the file of a case if there is none. Otherwise it records and checks the case, beginning with the step whose name is from.
 func (a adder) add(name, from string) error {
 	file, err := fileOf(a.dir, name)
 	if err != nil {

@@ -15,11 +15,11 @@ import (
 // step is one command that a new case must pass.
 type step struct {
 	name string
-	// command has the arguments of go. NAME stands for the case.
+	// command has the arguments of the go command. NAME stands for the case's name.
 	command string
 	// remedy says what to do if the command fails.
 	remedy string
-	// unless is the need that exempts a case from the step, or empty.
+	// unless is a value of the header "needs", such as plaintext, that exempts a case from the step. It may be empty.
 	unless string
 	// mayNotRun is set for a slotdiff run in which the case may be skipped. The step then passes, although the run's exit code is 1.
 	mayNotRun bool
@@ -78,7 +78,7 @@ func (a adder) do(s step, name string, c *scenario.Case) error {
 	return nil
 }
 
-// runOrLeaveOut does a slotdiff run, which must pass the case or leave it out.
+// runOrLeaveOut calls slotdiff run, and returns an error unless the case passes or is skipped.
 func (a adder) runOrLeaveOut(args []string) error {
 	var stdout bytes.Buffer
 	runErr := a.goCommand(&stdout, append(args, "--format", "json"))

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 )
 
-// packetFamily is the packets of one sheet.
+// packetFamily describes one sheet of the packet matrix: a group of related packets, such as those with wrong lengths.
 type packetFamily struct {
 	name, point string
 	// setUp has the steps that the packets need besides packetSetUp.
@@ -37,7 +37,8 @@ since:    9
 deadline: 2m
 `
 
-// packetSetUp leaves a node that knows the silent master p. No timeout ends during the case.
+// packetSetUp has the steps that start a node and make it know the master p, a puppet that then stays silent. The node timeout is so long
+// that it does not expire during the case.
 const packetSetUp = `
 # a knows p
 
@@ -62,8 +63,8 @@ p fence a within=10s link=in
 ok
 `
 
-// packetSheets returns the sheets of the packet matrix, without answers. A family has a second sheet for the packets that are recorded as
-// unsafe; its path leads out of cases/.
+// packetSheets returns the sheets of the packet matrix, without answers. A group of packets has a second sheet for the packets that are
+// recorded as unsafe; its path leads out of cases/.
 func packetSheets(root string) (out []*scenario.Case, _ error) {
 	for _, f := range packetFamilies {
 		file := f.name + scenario.Ext
@@ -105,7 +106,7 @@ func recordedAsUnsafe(file string) (texts []string, _ error) {
 	return texts, nil
 }
 
-// steps returns a step for each packet. Limits often coincide, so it leaves out repeats.
+// steps returns a step for each packet of the family. Boundary values often coincide, so it leaves out duplicates.
 func (f packetFamily) steps() (steps []scenario.Step) {
 	seen := map[string]bool{}
 	f.list(func(words ...string) {

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 )
 
-// This file enumerates the packet matrix. docs/generated/verbs.md explains the words under "inject".
+// This file enumerates the packet matrix. docs/generated/verbs.md explains the words of each packet under "inject".
 
 var packetFamilies = []packetFamily{
 	{name: "frames", point: "Signatures, versions, announced lengths and the ways in which a stream can split a packet.", list: frames},
@@ -45,7 +45,7 @@ const (
 	headerLen    = packetmatrix.HeaderLen
 	fromStranger = "sender={stranger}"
 	hostname     = "ext=0:h\x00"
-	// unknownExt has a type that no dialect knows, and no payload.
+	// unknownExt is an extension without a payload, of a type that neither Redis nor Valkey knows.
 	unknownExt = "ext=77:"
 )
 
@@ -54,7 +54,7 @@ var (
 	senders = []string{"", fromStranger}
 	// gossipTypes are the types that have gossip and extensions.
 	gossipTypes = packetmatrix.Types[:3]
-	// allTypes ends with the first number that is no type.
+	// allTypes has the names of all packet types, and then the first number that is not a type.
 	allTypes = append(slices.Clone(packetmatrix.Types), strconv.Itoa(len(packetmatrix.Types)))
 )
 
@@ -199,7 +199,7 @@ func headerFields(add addPacket) {
 		add(valid(typ, "slots=5000", "replicaof={other}", "flags=0xffff", "state=255", "mflags=0xfc", "mflags2=0xffff", "reserved={\xff*30}")...)
 		add(valid(typ, "slots=5000", "port=3")...)
 	}
-	// The current epoch only rises, so these come last, in ascending order.
+	// The current epoch only rises, so the packets that set it come last, in ascending order.
 	for i, typ := range allTypes {
 		add(valid(typ, fromStranger, word("currentEpoch", 1+i))...)
 		add(valid(typ, word("currentEpoch", 1+i))...)
@@ -226,14 +226,14 @@ func bodies(add addPacket) {
 				add("MODULE", from, "bytes=moduleid", word("u32", n), "u8=1", word("bytes", payload))
 			}
 		}
-		for _, n := range []uint32{0, math.MaxUint32 - 1, math.MaxUint32} { // the type is missing, and the sum may wrap
+		for _, n := range []uint32{0, math.MaxUint32 - 1, math.MaxUint32} { // the type byte is missing, and the total length may wrap
 			add("MODULE", from, "bytes=moduleid", word("u32", n))
 		}
 		for _, typ := range []int{0, 127, 128, 254, 255} {
 			add("MODULE", from, "bytes=moduleid", "u32=0", word("u8", typ))
 		}
 	}
-	for _, typ := range allTypes[3:] { // only PING, PONG and MEET have what these fields count
+	for _, typ := range allTypes[3:] { // only PING, PONG and MEET really have gossip and extensions to count
 		add(valid(typ, "count=1")...)
 		add(valid(typ, "extcount=1")...)
 		add(valid(typ, "count=65535", "extcount=65535", "mflags=0")...)
@@ -256,7 +256,7 @@ func messages(add addPacket) {
 		send("", 3, 1, "c\x00dm")
 		for _, from := range senders {
 			for _, channel := range []uint32{0, 1, 2, 8, 9, 1 << 16, 1 << 31, math.MaxUint32} {
-				send(from, channel, 8-channel, "cmessage") // from 9 on, the sum is right only in 32 bits
+				send(from, channel, 8-channel, "cmessage") // from 9 on, the two lengths add up to 8 only if the sum wraps at 32 bits
 				send(from, channel, 7, "cmessage")
 			}
 			for _, message := range []uint32{0, 6, 8, 1<<16 + 7, 1<<31 + 7, math.MaxUint32} {
@@ -272,7 +272,7 @@ func counts(add addPacket) {
 	for _, start := range [][]string{{"PING"}, {"PING", fromStranger}, {"PONG"}, {"MEET"}, {"MEET", fromStranger}} {
 		with := func(words ...string) { add(slices.Concat(start, words)...) }
 		announced, most := []int{0, 1, 2, 3, 256, 65535}, 2
-		if start[0] != "PING" { // all three types take one path, so the others need fewer values
+		if start[0] != "PING" { // PING, PONG and MEET share their code, so PONG and MEET need fewer values
 			announced, most = []int{0, 1, 2}, 1
 		}
 		for n := range most + 1 {
@@ -327,7 +327,7 @@ func gossipFields(add addPacket) {
 		add("PING", word("gossip", id), word("gossip", id), "gossip.port=3")
 		add("PING", word("gossip", id), "gossip.flags=9")
 	}
-	for _, id := range []string{"{\x00*40}", "{0*39}\x00", "{0*39}G", "{0*20}-"} { // an invalid id voids the entries around it too
+	for _, id := range []string{"{\x00*40}", "{0*39}\x00", "{0*39}G", "{0*20}-"} { // an invalid id voids the gossip entries around it too
 		add("PING", "gossip={stranger}", "gossip={other}", word("gossip.id", id))
 		add("PING", "gossip={other}", word("gossip.id", id), "gossip={stranger}")
 	}
@@ -335,13 +335,15 @@ func gossipFields(add addPacket) {
 
 func ttl(seconds uint64) string { return string(binary.BigEndian.AppendUint64(nil, seconds)) }
 
-// forgotten returns an extension that has a node forgotten for some seconds.
+// forgotten returns the word for an extension that tells the receiver to forget the node id for some seconds.
 func forgotten(id string, seconds uint64) string { return "ext=2:" + id + ttl(seconds) }
 
-// followers are what may come after an extension. A parser that reads beyond the extension then finds nothing, only a header, or enough bytes.
+// followers are what a packet may have after the extension under test. A parser that reads beyond that extension then finds nothing, only the
+// header of another extension, or enough bytes.
 var followers = []string{"", unknownExt, "ext=24929:{f*40}"}
 
-// inEveryPlace adds an extension with each payload: before each follower, from a stranger, and in each type of packet.
+// inEveryPlace adds packets that have an extension of the type typ with each payload: a PING for each of [followers], a PING from an unknown
+// sender, a PONG and a MEET.
 func inEveryPlace(add addPacket, typ int, show string, payloads ...string) {
 	for _, payload := range payloads {
 		ext := fmt.Sprintf("ext=%d:%s", typ, payload)
@@ -354,7 +356,8 @@ func inEveryPlace(add addPacket, typ int, show string, payloads ...string) {
 	}
 }
 
-// texts are the payloads of a name: empty, with its terminator at each end of the padding, without one, and with bytes after it.
+// texts are the payloads for an extension that holds a name, such as a host name: empty, with the terminating NUL at each end of the padding,
+// without a NUL, and with bytes after it.
 var texts = []string{"", "\x00", "x\x00", "{x*7}\x00", "{x*8}\x00", "{x*8}", "x\x00 ,\n", "{x*255}\x00", "{x*256}\x00", "{x*65519}\x00"}
 
 func extensionShapes(add addPacket) {

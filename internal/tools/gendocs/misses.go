@@ -51,7 +51,8 @@ func misses(b *bytes.Buffer) error {
 	return nil
 }
 
-// beyondOutcomes lists the gaps that no row can show, because no outcome stands for them.
+// beyondOutcomes is the manual's text on what slotdiff misses for other reasons than an outcome that lets a run pass. excuses.txt has no
+// rows for those gaps.
 const beyondOutcomes = `
 ## Beyond the outcomes
 
@@ -71,7 +72,8 @@ func referencesText(row excusetest.Row) string {
 	return strings.Join(names, ", ")
 }
 
-// missedText names the faults that pass, or those that are found if they are fewer. A fault that is not planted does not count as found.
+// missedText names the injected faults that pass in a row of excuses.txt, or those that are found if they are fewer. A fault that is not
+// injected does not count as found.
 func missedText(row excusetest.Row) string {
 	missed := row.Missed()
 	found := slices.DeleteFunc(excusetest.Faults(), func(f excusetest.Fault) bool {

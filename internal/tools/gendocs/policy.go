@@ -52,7 +52,7 @@ func listOrAny[T fmt.Stringer](values []T) string {
 	return strings.Join(names, ", ")
 }
 
-// howOften gives the size of the first round, and the most reruns.
+// howOften returns the reruns of a triage plan for the manual, such as "3 to 9": the size of the first round, and the most reruns.
 func howOften(p confirm.Plan) string {
 	policy := p.Policy(confirm.UsualRound)
 	if policy.Limit <= policy.Round {

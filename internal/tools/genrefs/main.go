@@ -53,7 +53,7 @@ func of(product string, recorded bool) []references.Reference {
 	return slices.DeleteFunc(references.All(), func(r references.Reference) bool { return r.Product != product || r.Recorded != recorded })
 }
 
-// nightlyParts returns the parts that check each recording against its server.
+// nightlyParts returns the entries of the nightly workflow's job list that check each recording against its server.
 func nightlyParts() string {
 	var b strings.Builder
 	for _, product := range references.Products() {
@@ -64,7 +64,8 @@ func nightlyParts() string {
 	return b.String()
 }
 
-// manualTable returns a row for the recorded references of each product, the newest first, and then rows for the others.
+// manualTable returns the manual's table of references. It has a row for the recorded releases of each product, the newest first, and then rows
+// for the releases without a recording.
 func manualTable() string {
 	var recorded, others string
 	for _, product := range references.Products() {

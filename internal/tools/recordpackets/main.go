@@ -70,8 +70,8 @@ func record(families []string) error {
 // for a module that is not loaded (clusterProcessPacket).
 var leavesNoTrace = regexp.MustCompile(`^p inject a (\w+ (gossip=\S+ )?ext=2:(\{b\*32\})? (ext=77: )?show=pong|MODULE bytes=moduleid u32=4294967295)$`)
 
-// recordFamily tries the packets of both sheets of a family, and writes the unsafe sheet again. redis[0] fills new memory with zeros, and redis[1]
-// with junk.
+// recordFamily tries every packet of one group, from both its safe and its unsafe sheet, and rewrites the unsafe sheet. redis[0] fills new memory
+// with zeros, and redis[1] with junk.
 func recordFamily(ctx context.Context, redis [2]oracle.Driver, file string) error {
 	sheet, err := scenario.LoadFile(filepath.Join(packetmatrix.SafeDir, file))
 	if err != nil {
@@ -128,7 +128,8 @@ func runAll(ctx context.Context, redis oracle.Driver, cases []*scenario.Case) []
 	return parallel.Repeat(ctx, len(cases), atOnce, func(i int) *verdict.Result { return runner.Run(ctx, cases[i], cfg) })
 }
 
-// harm returns the expected block that says what the two runs of a packet show, such as a crash. It returns nil if the packet is safe.
+// harm returns the expected block that says what a packet does to Redis, such as a crash. It judges by the packet's two runs, with zeros and with
+// junk in new memory. It returns nil if the packet is safe.
 func harm(withZeros, withJunk *verdict.Result) ([]string, error) {
 	var traces [][]string
 	for _, res := range []*verdict.Result{withZeros, withJunk} {

@@ -114,7 +114,7 @@ func write(redis oracle.Identity, lines map[string]string) error {
 	return os.WriteFile(waittimes.File, []byte(strings.Join(text, "")), 0o644)
 }
 
-// longest returns the longest time of the steps on some lines.
+// longest returns, for each of the given lines, the longest time that its step has taken in any of the results.
 func longest(results []*verdict.Result, lines []int) map[int]time.Duration {
 	out := map[int]time.Duration{}
 	for _, res := range results {
