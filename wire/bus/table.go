@@ -91,7 +91,7 @@ type typeRow struct {
 	name  string // as in Redis's CLUSTERMSG_TYPE_ constants
 	alias string // a shorter name that the text form also reads, or empty
 	form  bodyForm
-	light bool // Valkey also takes it with a light header
+	light bool // Valkey also accepts the type with its short "light" header
 }
 
 // extRow describes an extension. Its index in the table is its number on the wire.
@@ -100,7 +100,7 @@ type extRow struct {
 	form extForm
 }
 
-// bodyForm is the layout of a packet's body. Each form has its type of [Body].
+// bodyForm is the layout of a packet's body. Each layout has its own Go type that implements [Body].
 type bodyForm uint8
 
 const (
@@ -130,7 +130,7 @@ func (t Type) Known() bool { return t < TypeCount }
 // Gossips reports whether packets of type t carry gossip and extensions.
 func (t Type) Gossips() bool { return t.form() == bodyPing }
 
-// MayBeLight reports whether Valkey takes packets of type t with a light header.
+// MayBeLight reports whether Valkey accepts packets of type t with a light header, which has only the first bytes of the full one.
 func (t Type) MayBeLight() bool { return t.Known() && typeTable[t].light }
 
 func (t Type) form() bodyForm {
