@@ -96,7 +96,8 @@ func TestRedisHasNothingNew(t *testing.T) {
 	longtest.Slow(t)
 	d := oracletest.Redis(t)
 	env := campaign.Env{Oracle: triage.Watch(d), Target: triage.Watch(d)}
-	env.Quirks, _ = holdAllBut(t, []string{"publish-wraps", "gossip-myself", "slots-of-a-replica"})
+	// Redis takes the stale memory after these packets for an extension, and may save it in nodes.conf. That breaks a server only by chance.
+	env.Quirks, _ = holdAllBut(t, []string{"publish-wraps", "gossip-myself", "slots-of-a-replica"}, "rule=ext-out-of-bounds,ext-short,ext-text-unterminated")
 	sum, err := campaign.Run(t.Context(), openEngine(t, env, 0), campaign.Options{
 		Seed: 1, Execs: 1, Dir: t.TempDir(), Out: io.Discard, Triage: triage.Options{Oracle: env.Oracle, Target: env.Target},
 	})
