@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
@@ -125,8 +126,9 @@ func (r *runner) reproduced(findings []*triage.Group) (*bugpage.Page, outcome.Ou
 	}
 	p := b.Described()
 	p.ID, p.Status = "replayed", string(tracker.New)
-	if at := slices.IndexFunc(findings, func(g *triage.Group) bool { return g.Outcome().IsInherited() && showsBug(g) }); at >= 0 {
-		return p, findings[at].Outcome()
+	if slices.ContainsFunc(findings, func(g *triage.Group) bool { return g.Outcome().IsInherited() && showsBug(g) }) {
+		shown := judge.Shown{Failure: b.Signature}
+		return p, judge.AsSeen(judge.Observation{Duty: judge.Survive, Seen: judge.Sample{Target: shown, Reference: shown}}).Outcome()
 	}
 	return p, outcome.Different
 }
