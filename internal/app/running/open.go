@@ -25,7 +25,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // opened is what [open] returns: a run whose servers are ready, and whose cases are all known.
@@ -221,10 +220,7 @@ func (r *opened) completeCases(ctx context.Context) (err error) {
 }
 
 func (r *opened) evidenceOptions(ctx context.Context) evidence.Options {
-	target := r.suite.Target.Identity()
-	if target.How == oracle.Command && target.Digest == "" {
-		target.Digest = gate.DigestOfCommand(target.Argv)
-	}
+	target := gate.WithDigest(r.suite.Target.Identity())
 	o := evidence.Options{
 		Dir: r.Output.Dir, Command: r.Command, Args: r.Args, Seed: r.Seed, BuiltIn: !fileutil.InCheckout(), Recorded: r.suite.Recorded(),
 		Target: &target, TargetFlags: append(r.Rules.FeatureWords(), transport.Flags(ctx)...),

@@ -17,14 +17,14 @@ import (
 // WithDigest returns id with the digest of the server's program filled in, if the server is started by cmd: and has no digest yet.
 func WithDigest(id oracle.Identity) oracle.Identity {
 	if id.How == oracle.Command && id.Digest == "" {
-		id.Digest = DigestOfCommand(id.Argv)
+		id.Digest = digestOfCommand(id.Argv)
 	}
 	return id
 }
 
-// DigestOfCommand identifies the build of a cmd: target, so that merge does not mix the results of two builds. The digest covers the program, and its
+// digestOfCommand identifies the build of a cmd: target, so that merge does not mix the results of two builds. The digest covers the program, and its
 // first argument if that is a file, as in "python3 server.py". It is empty if neither can be read.
-func DigestOfCommand(argv []string) string {
+func digestOfCommand(argv []string) string {
 	h, read := sha256.New(), false
 	for i, name := range argv[:min(2, len(argv))] {
 		if path, err := exec.LookPath(name); i == 0 && err == nil {

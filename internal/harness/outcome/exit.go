@@ -12,10 +12,11 @@ const (
 
 // ExitMeanings says what each exit code means, for the help and the manual.
 var ExitMeanings = [...]string{
-	ExitOK:           "something was compared, and nothing differs but what is accepted",
-	ExitDifferent:    "the target differs, crashes, hangs or lacks a feature",
-	ExitInconclusive: "inconclusive: a fault of the target could be neither confirmed nor excused, or the reference differs from its own recording, crashes or hangs",
-	ExitNothing:      "usage or internal error, an incomplete run, or nothing was compared",
+	ExitOK:        "something was compared, and nothing differs but what is accepted",
+	ExitDifferent: "the target differs, crashes, hangs or lacks a feature",
+	ExitInconclusive: "inconclusive: a failure or a difference could be neither confirmed nor excused, " +
+		"or the reference differs from its own recording, crashes or hangs",
+	ExitNothing: "usage or internal error, an incomplete run, or nothing was compared",
 }
 
 // Ending is everything that a command's exit code depends on. The zero value gives exit code 0.
