@@ -269,8 +269,9 @@ func (k *counting) try(res *verdict.Result, suspects []counts.Suspect) {
 // countLag is the longest random delay in the reruns whose timing [Config.countTrial] disturbs.
 const countLag = 40 * time.Millisecond
 
-// countTrial returns the functions with which the judge reruns a case and reads its counters. Every third rerun lags, polls more often and is read
-// late. A counter that only depends on the speed of a build then varies on the reference too, and counts as noise.
+// countTrial returns the functions with which the judge reruns a case and reads the servers' INFO counters. In every third rerun, the steps are
+// delayed at random, waiting steps poll the servers more often, and the counters are read late. A counter that only depends on the speed of a
+// build then varies on the reference too, and counts as noise.
 func (cfg Config) countTrial(c *scenario.Case) *judge.Case {
 	both := cfg.referenceAlone(c)
 	both.Target, both.Lie, both.Mode, both.Causes, both.SkipEnd, both.onlyCounts = cfg.Target, cfg.Lie, cfg.Mode, cfg.Causes, true, true

@@ -58,14 +58,14 @@ type tables struct {
 	bounds map[string][]string
 }
 
-// detail says how much a server is asked. Each level includes those before it.
+// detail says how much [ask] finds out about a server's commands and settings. Each level includes those before it.
 type detail int
 
 const (
-	onlyNames detail = iota
-	withCatalog
-	withHabits
-	withBounds
+	onlyNames   detail = iota // the names of the commands and settings
+	withCatalog               // the arguments of each command
+	withHabits                // what only trying shows, such as hidden settings and the values that a setting accepts
+	withBounds                // the smallest and largest value of each numeric setting
 )
 
 // Compare starts a node of each server. reference is nil if a recording stands in for it. The results have the rows that the run has added

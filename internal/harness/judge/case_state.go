@@ -133,7 +133,7 @@ func (c *Case) Fields(ctx context.Context, res *verdict.Result, known *noise.Fie
 	res.Trials = append(res.Trials, c.trials...)
 }
 
-// faultyAt reports whether a side has failed at a line of a run.
+// faultyAt reports whether a server or the harness failed at the step on the given line of the case file.
 func faultyAt(r *verdict.Result, line int) bool {
 	st := stepAt(r, line)
 	return st != nil && st.Faulty()

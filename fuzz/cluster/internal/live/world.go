@@ -26,7 +26,7 @@ type world interface {
 	identify(node int, id string)
 	// carriesData reports whether faults reach replication links, and not just the bus.
 	carriesData() bool
-	// setPath sets the faults on the path from one node to another, in that direction only. A cut holds bytes back, and loses none.
+	// setPath sets the cuts and the delay on the path from one node to another, in that direction only. A cut holds bytes back, and loses none.
 	setPath(from, to int, cutBus, cutData bool, delay time.Duration)
 	// sever resets the connections between two nodes.
 	sever(a, b int)

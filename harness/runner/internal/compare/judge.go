@@ -44,8 +44,8 @@ func (j *Judge) Check(step *verdict.Step) {
 	}
 }
 
-// accept marks a step as known if all its differences are accepted, and lets the case continue. Crashes, hangs and failures of the reference are
-// never accepted; nameFaults names them once the servers' logs are available.
+// accept marks a step as known if all its differences are accepted, and lets the case continue. A crash or hang of the target and a failure of the
+// reference are never accepted; nameFaults names them once the servers' logs are available.
 func (j *Judge) accept(step *verdict.Step) {
 	if fatal(step) || step.Verdict != verdict.Fail && step.Verdict != verdict.Unknown {
 		return
@@ -105,7 +105,8 @@ func derailed(step *verdict.Step) string {
 	return ""
 }
 
-// nameFaults adds the causes of the crashes, hangs and failures of the reference, which [Judge.accept] has skipped.
+// nameFaults adds to the result the causes of the steps that [Judge.accept] skips: those in which the target crashed or hung, and those in which
+// the reference failed.
 func (j *Judge) nameFaults() {
 	if j.cfg.Causes == nil {
 		return
