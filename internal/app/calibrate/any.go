@@ -18,9 +18,10 @@ import (
 // Leniency says how many faults get past --oracle recorded:any.
 type Leniency struct {
 	Tried int `json:"tried"`
-	// Common counts the faults in behavior that all references have: Redis's recording catches them in a case that every one can judge.
+	// Common counts the faults in behavior that all references share: Redis's recorded answers catch the fault in a case that every reference has answered
+	// completely.
 	Common int `json:"common"`
-	// Missed are those of them that no case catches under recorded:any.
+	// Missed names the faults among Common that no case catches under recorded:any.
 	Missed []string `json:"missed"`
 }
 
@@ -66,7 +67,7 @@ func Any(ctx context.Context, o Options, faults []registry.Fault) (_ *Leniency, 
 
 	l := &Leniency{Missed: []string{}}
 	var counting sync.Mutex
-	faults = slices.DeleteFunc(slices.Clone(faults), func(f registry.Fault) bool { return f.Hardened() }) // no reference has that mode
+	faults = slices.DeleteFunc(slices.Clone(faults), func(f registry.Fault) bool { return f.Hardened() }) // no reference has a hardened mode
 	progress := plain.Progress
 	plain.Progress = io.Discard
 	_, err = plain.forEach(ctx, faults, func(f *registry.Fault, out *registry.Outcome) (err error) {
@@ -107,7 +108,7 @@ func Any(ctx context.Context, o Options, faults []registry.Fault) (_ *Leniency, 
 	return l, err
 }
 
-// searchTwice searches with a fast clock, and then in real time.
+// searchTwice looks for a case that detects the fault, first with the node's clock sped up, and then, if none does, in real time.
 func (e *engine) searchTwice(ctx context.Context, o *registry.Outcome, node oracle.Driver, lists ...[]*scenario.Case) error {
 	if err := e.search(ctx, o, subject{Driver: node}, lists...); err != nil || o.Detected() {
 		return err

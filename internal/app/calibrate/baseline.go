@@ -27,10 +27,11 @@ type Hiding struct {
 	Causes    int `json:"accepted_causes"`
 	Tried     int `json:"faults_tried"`
 	Caught    int `json:"caught_without_baseline"`
-	// Overlapping counts the faults that were caught by a case with accepted differences. Only those put the baseline to the test.
+	// Overlapping counts the faults that were caught by a case with accepted differences. Only those faults really test the baseline.
 	Overlapping int      `json:"caught_in_cases_with_accepted_differences"`
 	Hidden      []string `json:"hidden"`
-	// Wording are the faults that the baseline catches, but not once it also accepts any wording. They should change nothing else.
+	// Wording names the faults that are caught despite the baseline, but are hidden once it also accepts any change of wording. Such a fault should change
+	// nothing but wording.
 	Wording []string `json:"hidden_by_accepted_wording"`
 }
 
@@ -46,7 +47,8 @@ func (h *Hiding) WriteText(w io.Writer) error {
 	return err
 }
 
-// Baseline injects each fault twice: into the plain node, and into one that differs in other ways and has a baseline for them.
+// Baseline measures how many faults a baseline hides. It injects each fault twice: into the plain node, and into a node that already differs from Redis in
+// many other ways, with a baseline that accepts those differences.
 func Baseline(ctx context.Context, o Options, faults []registry.Fault) (_ *Hiding, err error) {
 	plain, err := newEngine(o)
 	if err != nil {
@@ -116,8 +118,9 @@ func Baseline(ctx context.Context, o Options, faults []registry.Fault) (_ *Hidin
 	return h, err
 }
 
-// withBaseline puts the clean node behind the background relay and writes a baseline for it, as --update-baseline does. It returns an
-// engine that uses both, one that also accepts any wording, and the cases that differ.
+// withBaseline puts the node without faults behind a relay that adds the differences of [registry.Background], and writes a baseline for them, as
+// --update-baseline does. It returns an engine that uses that relay and baseline, an engine that also accepts any change of wording, and the names of the
+// cases that differ.
 func (e *engine) withBaseline(ctx context.Context, h *Hiding) (gated, anyWording *engine, differing map[string]bool, err error) {
 	dir, _, err := rundir.OpenOnDisk()
 	if err != nil {
@@ -166,7 +169,7 @@ func (e *engine) withBaseline(ctx context.Context, h *Hiding) (gated, anyWording
 	return gated, anyWording, differing, err
 }
 
-// knownToFail returns the cases that a fault failed in the last full calibration, the shortest first.
+// knownToFail returns the cases that failed with this fault in the last full calibration, the shortest first.
 func (e *engine) knownToFail(f *registry.Fault) []*scenario.Case {
 	for _, known := range diagnose.Builtin() {
 		if known.Name == f.Name {

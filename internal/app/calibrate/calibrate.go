@@ -53,14 +53,14 @@ type engine struct {
 
 	// start opens the bundled node with the fault of that number, or without a fault for 0.
 	start func(ctx context.Context, number int) (oracle.Driver, error)
-	// clean is the server without a fault. It is behind the relay background, unless that is nil.
+	// clean is the server without a fault. If background is not nil, the cases reach that server through a relay that adds those differences.
 	clean      oracle.Driver
 	background *liar.Fault
 	passes     sync.Map // caches passesClean, by mode and case name
 
-	unsafe []*scenario.Case // break Redis, and run first for a fault of hardened mode
+	unsafe []*scenario.Case // the cases that break Redis; they run first for a fault of hardened mode
 
-	exe      string            // is the node that contains all faults
+	exe      string            // the path of the node's executable, which contains all faults
 	cacheDir string            // keeps exe and the traces between runs; empty if nothing is kept
 	traces   map[string]*trace // by case name; nil until traceCases has run
 	replayer *replayer
@@ -78,7 +78,7 @@ func newEngine(o Options, baselines ...string) (_ *engine, err error) {
 	return e, nil
 }
 
-// build compiles the node with all faults of an overlay, and opens it without any. The caller must call closeAll.
+// build compiles the node with all faults of an overlay, and opens it as e.clean with every fault switched off. The caller must call closeAll.
 func (e *engine) build(ctx context.Context, overlay *registry.Overlay) (closeAll func() error, err error) {
 	dir, _, err := rundir.OpenOnDisk()
 	if err != nil {
@@ -148,7 +148,7 @@ func Faults(ctx context.Context, o Options, faults []registry.Fault) (_ *registr
 	})
 }
 
-// numberOf returns the number that selects a fault in a build of all.
+// numberOf returns the number that switches on the fault f in a node that was built with all the faults in all. The numbers start at 1.
 func numberOf(all []registry.Fault, f *registry.Fault) int {
 	return 1 + slices.IndexFunc(all, func(g registry.Fault) bool { return g.Name == f.Name })
 }
@@ -182,13 +182,14 @@ func Relay(ctx context.Context, o Options, target string, faults []registry.Faul
 	})
 }
 
-// faultsAtOnce exceeds the number of cores because a case mostly waits.
+// faultsAtOnce is how many faults are tried at the same time. It exceeds the number of cores because a case mostly waits.
 var faultsAtOnce = 2 * resources.CPUs()
 
 // tryFunc tries one fault, and fills in its outcome.
 type tryFunc func(*registry.Fault, *registry.Outcome) error
 
-// forEach calls try for several faults at a time, which share Parallel, and prints each outcome. An error leaves out only its own fault.
+// forEach calls try for several faults at a time, which divide Parallel among them, and prints each outcome. If try returns an error, only that fault is
+// left out of the summary.
 func (e *engine) forEach(ctx context.Context, faults []registry.Fault, try tryFunc) (*registry.Summary, error) {
 	e.Parallel = max(1, e.Parallel/faultsAtOnce)
 	done, errs := make([]*registry.Outcome, len(faults)), make([]error, len(faults))

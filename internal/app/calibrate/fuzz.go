@@ -50,17 +50,17 @@ type Yield struct {
 	Missed []string `json:"missed"`
 }
 
-// Turn is the part of one fuzzer, which looks for every fault.
+// Turn is the result of one fuzzer. Each fuzzer looks for every fault.
 type Turn struct {
 	Fuzzer string `json:"fuzzer"`
-	// Alone are the faults that it finds. Found are those of them that the earlier fuzzers miss, and Only those that all others miss.
+	// Alone has all faults that this fuzzer finds. Found has those of them that the earlier fuzzers miss, and Only those that all other fuzzers miss.
 	Alone []string `json:"alone"`
 	Found []string `json:"found"`
 	Only  []string `json:"only"`
 	// CPUSeconds is the mean processor time of its campaigns, with their servers.
 	CPUSeconds float64 `json:"cpu_seconds"`
 	Campaigns  int     `json:"campaigns"`
-	// Findings counts the confirmed findings that were replayed, and Replayed those that failed at the first attempt.
+	// Findings counts the confirmed findings that were replayed, and Replayed counts those that reproduced at the first attempt.
 	Findings int `json:"findings"`
 	Replayed int `json:"replayed"`
 	// Untraced has the causes of findings that no single fault explains.
@@ -92,8 +92,8 @@ type fuzzer interface {
 	fails(ctx context.Context, f finding, on []int) (bool, error)
 }
 
-// Fuzz injects faults into the bundled node, and counts those that the fuzzers find. The faults of the yardstick share their campaigns, and
-// any other has its own. The result is not nil if the node was built.
+// Fuzz injects faults into the bundled node, and counts those that the fuzzers find. The faults of [registry.Yardstick] are switched on together, and
+// share their campaigns. Any other fault gets campaigns of its own. The result is not nil if the node was built.
 func Fuzz(ctx context.Context, o Fuzzing, faults []registry.Fault, progress io.Writer) (_ *Yield, err error) {
 	if o.Program, err = executable(o.Program); err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func executable(name string) (string, error) {
 // fuzzSearch traces the findings of campaigns to the faults that cause them.
 type fuzzSearch struct {
 	fuzzer
-	names    []string // by the fault's number, less one
+	names    []string // the name of the fault with the number n is at index n-1
 	progress io.Writer
 }
 
@@ -184,8 +184,8 @@ func (y *Yield) compare() (finders map[string]int) {
 	return finders
 }
 
-// exhaust runs a campaign with all the faults. One fault can hide another or use up the time, so it
-// repeats the campaign without those that were found. The seed stays, so no fault gets more inputs than it would alone.
+// exhaust runs a campaign with all the faults in left switched on. One fault can hide another or use up the time, so it repeats the campaign without the
+// faults that were found, until a campaign finds no more. The seed stays the same, so no fault gets more inputs than it would alone.
 func (s *fuzzSearch) exhaust(ctx context.Context, t *Turn, left []int) error {
 	for len(left) > 0 {
 		on := left
@@ -227,13 +227,14 @@ const tracedAtOnce = 4
 // traced is what the replays of a finding have shown.
 type traced struct {
 	cause string
-	// fault is the one with which it fails, provided that it passes without any. Otherwise it is 0.
+	// fault is the number of the one fault with which the finding reproduces, provided that it does not reproduce without faults. Otherwise it is 0.
 	fault             int
 	replays, untraced bool
 	err               error
 }
 
-// trace looks for the fault of a finding among left. The replays of one round run at once, because each may take half a minute.
+// trace finds out which of the faults in left causes a finding. on has the faults that were switched on in its campaign. The replays of one round run in
+// parallel, because each may take half a minute.
 func (s *fuzzSearch) trace(ctx context.Context, f finding, on, left []int) (tr traced) {
 	fails := func(sets ...[]int) []bool {
 		failed, errs := make([]bool, len(sets)), make([]error, len(sets))
@@ -244,7 +245,8 @@ func (s *fuzzSearch) trace(ctx context.Context, f finding, on, left []int) (tr t
 		tr.err = cmp.Or(tr.err, errors.Join(errs...))
 		return failed
 	}
-	// Set n has the faults whose position in left has bit n. If just one fault shows the finding, the sets that fail spell its position.
+	// Number the faults in left from 1, and put into set n those whose number has bit n set. If just one fault causes the finding, the sets that fail give
+	// the bits of its number: if sets 0 and 2 fail, it is the fifth fault.
 	sets := make([][]int, bits.Len(uint(len(left))))
 	for n := range sets {
 		for i, fault := range left {
@@ -260,7 +262,7 @@ func (s *fuzzSearch) trace(ctx context.Context, f finding, on, left []int) (tr t
 		}
 	}
 	tr.cause, tr.replays = f.cause, failed[len(sets)]
-	if !tr.replays || position == 0 && len(left) < len(on) { // it may be of a fault that has been found
+	if !tr.replays || position == 0 && len(left) < len(on) { // its fault may already have been found
 		return tr
 	}
 	if position > 0 && position <= len(left) {
@@ -273,7 +275,7 @@ func (s *fuzzSearch) trace(ctx context.Context, f finding, on, left []int) (tr t
 			return tr
 		}
 	}
-	for len(left) > 1 { // several faults show it, or it needs several
+	for len(left) > 1 { // several faults cause the finding, or it needs several at once: bisect
 		if half := len(left) / 2; fails(left[:half])[0] {
 			left = left[:half]
 		} else {
@@ -290,10 +292,11 @@ func (s *fuzzSearch) trace(ctx context.Context, f finding, on, left []int) (tr t
 type fuzzProgram struct {
 	Fuzzing
 	node    string
-	replays atomic.Int64 // each has its own folder
+	replays atomic.Int64 // counts the replays, to give each its own folder
 }
 
-// run runs the program. An exit code that is no verdict is an error. Of the drivers, only cmd: passes the environment on.
+// run runs slotdiff with the faults in on switched on. An exit code that is not a verdict is an error. The faults are chosen through the environment, so
+// the target is given as cmd:, the only driver that passes the environment on.
 func (p *fuzzProgram) run(ctx context.Context, on []int, args ...string) (*os.ProcessState, error) {
 	cmd := exec.CommandContext(ctx, p.Program, append(args, "--oracle", p.Oracle, "--target", "cmd:"+shellquote.Join(p.node))...)
 	cmd.Dir = filepath.Dir(p.node) // in this checkout, an earlier release would read cases that it does not understand

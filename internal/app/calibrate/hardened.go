@@ -20,7 +20,7 @@ const (
 	hardenedDir = "fixtures/hardened" // has cases that check how hardened mode handles such input
 )
 
-// packetRows are the contract's rows whose cases send packets.
+// packetRows are the IDs of the contract's rows whose cases send bus packets.
 var packetRows = []string{"B07", "B09", "B10"}
 
 func loadDirs(dirs ...string) (all []*scenario.Case, err error) {
@@ -34,7 +34,7 @@ func loadDirs(dirs ...string) (all []*scenario.Case, err error) {
 	return all, nil
 }
 
-// Hardened counts the decisions of the bundled node in hardened mode, in the cases that break Redis and in ordinary ones that send packets.
+// Hardened counts how the bundled node in hardened mode decides on its input, in the cases that break Redis and in the ordinary cases that send packets.
 func Hardened(ctx context.Context, o Options) (_ *registry.Decisions, err error) {
 	findings, err := loadDirs(findingsDir)
 	if err != nil {

@@ -20,15 +20,18 @@ import (
 )
 
 const (
-	// Cases mostly wait, so each processor gets at least minMutantsPerCPU at once. maxMutantsPerCPU bounds the servers that start together.
+	// Cases mostly wait, so at least minMutantsPerCPU mutants are tried at once for each processor. maxMutantsPerCPU limits how many servers start
+	// together.
 	minMutantsPerCPU = 3
 	maxMutantsPerCPU = 16
-	// startAttempts is how often a mutant must fail to start, so that one failure of the machine does not kill it.
+	// startAttempts is how often a mutant must fail to start before it counts as killed, so that a single failure of the machine does not kill it.
 	startAttempts = 2
-	// Tapes are replayed in batches that double from firstTapes, which kill most mutants, up to maxTapes.
+	// Tapes (the recorded inputs of a node's core in one case) are replayed in batches. The size of a batch starts at firstTapes, which is enough to kill
+	// most mutants, and doubles up to maxTapes.
 	firstTapes = 4
 	maxTapes   = 64
-	// The search for good candidates ends once it has candidatesPerRun weak ones for each case that may run.
+	// A strong candidate is a case in which a mutant changes a reply to a client, and a weak one is a case in which it changes only something else. The
+	// search for strong ones ends once it has found more than candidatesPerRun weak ones for each case that may run.
 	candidatesPerRun = 32
 	// unmutated is the number of the node without a mutant. Mutants count from 1.
 	unmutated = 0
@@ -138,7 +141,8 @@ func Mutants(ctx context.Context, o Options, selection Mutation) (_ []registry.T
 	return present(trials), err
 }
 
-// atOnce is how many mutants are tried at a time. With a limit, it is as many as fit into Parallel.
+// atOnce returns how many mutants are tried at a time. If the cases per mutant are limited, it is raised to as many mutants as can run all their cases
+// within Parallel, up to maxMutantsPerCPU for each processor.
 func (m *mutator) atOnce() int {
 	n := minMutantsPerCPU * resources.CPUs()
 	if m.limit > 0 {
@@ -147,7 +151,7 @@ func (m *mutator) atOnce() int {
 	return n
 }
 
-// note remembers the case that killed a mutant, or prints a mutant that none did.
+// note remembers the case that killed a mutant, or prints a mutant that no case has killed.
 func (m *mutator) note(t *registry.Trial) {
 	function := t.File + " " + t.Func
 	switch {
@@ -214,8 +218,8 @@ func (m *mutator) runBatch(ctx context.Context, t *registry.Trial, number int, c
 	return nil
 }
 
-// startMutant opens the node with a mutant. A mutant that does not start is killed, and the driver is nil. Each failure must be
-// followed by a successful start without the mutant: otherwise the machine is at fault, which is an error.
+// startMutant opens the node with a mutant. A mutant that keeps the node from starting counts as killed, and the driver is then nil. After each failed
+// start, the node must start without the mutant. If it does not, the machine is to blame, and startMutant returns an error.
 func (m *mutator) startMutant(ctx context.Context, t *registry.Trial, number int) (oracle.Driver, error) {
 	var failure error
 	for range startAttempts {
@@ -238,8 +242,9 @@ func (m *mutator) startMutant(ctx context.Context, t *registry.Trial, number int
 
 type batches = iter.Seq2[[]*scenario.Case, error]
 
-// candidates yields, in batches, the cases that might kill a mutant. Cases in which it changes a reply to a client are yielded as
-// soon as they are found, so most mutants are killed after a few tapes. Cases in which it changes nothing are left out.
+// candidates yields, in batches, the cases that might kill a mutant. For a mutant in the node's core, it replays the cases' tapes to choose. The cases in
+// which the mutant changes a reply to a client are yielded as soon as they are found, so most mutants are killed after a few tapes. The cases in which it
+// changes nothing are left out.
 func (m *mutator) candidates(ctx context.Context, mutant *registry.Mutant, number int, cases []*scenario.Case) batches {
 	return func(yield func([]*scenario.Case, error) bool) {
 		if !mutant.InCore() {

@@ -13,7 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/calibrate/tape"
 )
 
-// replayer replays tapes on a faulty core, in a process that it starts on demand. See harness/calibrate/tape.
+// replayer replays tapes, the recorded inputs of a node's core, on a core with a fault. It does so in a child process that it starts on demand. See
+// harness/calibrate/tape.
 type replayer struct {
 	exe     string
 	mu      sync.Mutex // serializes compare

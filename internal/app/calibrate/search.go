@@ -18,7 +18,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// attempts is how often a case runs before a pass or a failure is ruled out.
+// attempts is how often a case is tried to confirm a result: it must pass in one of that many runs without the fault, and fail again in one of that many
+// runs with it.
 const attempts = 3
 
 // subject is a server, and the way in which cases run on it.
@@ -49,12 +50,14 @@ func (e *engine) searchAll(ctx context.Context, o *registry.Outcome, f *registry
 	if err := e.search(ctx, o, faulty, append(likely, related[:]...)...); err != nil || o.Detected() {
 		return err
 	}
-	// With a fast clock the next tick comes so soon that a case cannot see that the node waited for it.
+	// With a sped-up clock, the next cron tick comes so soon that a case cannot see whether the node waited for it. So the most closely related cases run
+	// again in real time.
 	faulty.realTime = true
 	return e.search(ctx, o, faulty, related[0])
 }
 
-// byRelevance returns the cases of the fault's scenario, those that share an anchor with it, and the rest.
+// byRelevance splits the cases into three lists: those of the fault's scenario in the contract, those that share an anchor (a place in Redis's source)
+// with that scenario, and the rest.
 func (e *engine) byRelevance(f *registry.Fault) (out [3][]*scenario.Case) {
 	s, _ := contract.ScenarioByID(f.Scenario)
 	for _, c := range shortestFirst(e.Cases) {
@@ -93,7 +96,8 @@ func (e *engine) search(ctx context.Context, o *registry.Outcome, faulty subject
 	return nil
 }
 
-// searchBatch runs cases until one detects the fault. If the failure that stopped them is not confirmed, they run again without it.
+// searchBatch runs cases until one detects the fault. The first failure stops the run. If that failure is not confirmed, the cases run again without the
+// failed ones.
 func (e *engine) searchBatch(ctx context.Context, o *registry.Outcome, faulty subject, cases []*scenario.Case) error {
 	for len(cases) > 0 {
 		failed, ran := e.run(ctx, faulty, cases...)
@@ -173,7 +177,7 @@ func (e *engine) passesClean(ctx context.Context, c *scenario.Case, hardened boo
 	return passes
 }
 
-// entries returns as much of a full run's summary as it takes to rank causes.
+// entries returns a summary entry for every case, with only the fields that are needed to rank the causes of the failures.
 func (e *engine) entries(failed []*verdict.Result) []evidence.CaseEntry {
 	out := make([]evidence.CaseEntry, len(e.Cases))
 	for i, c := range e.Cases {

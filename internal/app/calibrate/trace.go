@@ -22,7 +22,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
 
-// trace is what a case does to the node without a fault.
+// trace records what one case does on the node without a fault: which sites it reaches, and the tapes of its nodes. A site is the place in the code that a
+// fault or a mutant changes.
 type trace struct {
 	sites []byte // byte n is 1 if the case reaches site n
 	dir   string // holds the tapes of its nodes, and sitesFile
@@ -56,7 +57,7 @@ func (e *engine) tracesDir() (string, error) {
 	return dir, err
 }
 
-// traceCases fills in e.traces from the cache, and runs the cases that it lacks. sites is the number of sites in the executable.
+// traceCases fills in e.traces from the cache, and runs the cases that the cache lacks. sites is the number of sites in the executable.
 func (e *engine) traceCases(ctx context.Context, sites int) (err error) {
 	scratch, _, err := rundir.OpenOnDisk()
 	if err != nil {
@@ -148,7 +149,8 @@ func (t *trace) save(tapes string) error {
 	return os.WriteFile(filepath.Join(t.dir, sitesFile), t.sites, 0o600)
 }
 
-// affected returns the cases that reach a fault's code. A fault in the core must also change their tapes.
+// affected returns the cases that reach a fault's code. For a fault in the node's core, it leaves out the cases whose tapes replay with the same effects
+// despite the fault.
 func (e *engine) affected(ctx context.Context, number int, inCore bool) (out []*scenario.Case, err error) {
 	for _, c := range e.Cases {
 		t := e.traces[c.Name()]
