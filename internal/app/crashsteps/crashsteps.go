@@ -19,14 +19,14 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Budget is the time for all crashes of a run, of which each may take half.
+// Budget is the time for reducing all crashes of a run. One reduction may take half of it.
 const Budget = 45 * time.Second
 
-// atOnce is how many cases are tried at the same time. They mostly wait.
+// atOnce is how many cases are tried at the same time. That can be more than the number of CPUs, because a case mostly waits.
 const atOnce = 8
 
-// Find returns the reduced steps of each crash that counts against the target, by its cause. sides has the two builds and their features.
-// A crash that does not repeat has none.
+// Find returns the reduced steps of each crash that counts against the target, by the crash's cause. sides has the two builds and their features. The
+// steps are "" for a crash that does not repeat.
 func Find(ctx context.Context, sides runner.Config, results []*verdict.Result) map[string]string {
 	found := map[string]string{}
 	for _, res := range results {
@@ -58,7 +58,7 @@ func reduced(ctx context.Context, cfg runner.Config, res *verdict.Result, crash 
 			continue
 		}
 		small, _ := reduce.Case(ctx, first.Case, opts, func(ctx context.Context, c *scenario.Case) bool {
-			// A smaller case that takes longer is waiting for something that its set-up has lost.
+			// If a smaller case takes much longer than the original, it is waiting for something that a removed set-up step provided.
 			ctx, cancel := context.WithTimeout(ctx, first.took*3/2+time.Second)
 			defer cancel()
 			return shows(ctx, c)
@@ -95,15 +95,16 @@ func firstThat(ctx context.Context, shows reduce.Shows, list []*scenario.Case, p
 	return hit{}
 }
 
-// place is the key of a crash without the input before it, which a reduction changes.
+// place returns the key of a crash's cause without the part that names the preceding input, because a reduction may change that input.
 func place(v verdict.Cause) causekey.Key {
 	k := causekey.Parse(v.Key)
 	k.After = ""
 	return k
 }
 
-// candidates returns the cases from which to start, in groups of one size, the smallest first. Many crashes need only one call of a row, or
-// only their last step, and a reduction would wait for each set-up that it breaks on the way there.
+// candidates returns the cases from which a reduction may start, in groups of similar size, the smallest first. Many crashes need only one call of a
+// sheet's row, or only the last step and the nodes. Trying those first saves time: a reduction of the complete case would wait for a timeout whenever it
+// removes a step that the set-up needs.
 func candidates(res *verdict.Result, line int) (out [][]*scenario.Case) {
 	add := func(alike ...*scenario.Case) {
 		var valid []*scenario.Case
