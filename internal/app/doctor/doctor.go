@@ -1,5 +1,5 @@
-// Package doctor tries the set-ups of the cases on a server, and explains what that and the probe found: which features it has, which
-// cases it can run, and what to do next.
+// Package doctor tries to build the set-ups of the cases, such as their cluster topologies, on a server. It explains what those trials and the probe
+// found: which features the server has, which cases it can run, and what to do next.
 package doctor
 
 import (
@@ -23,10 +23,11 @@ import (
 
 // census counts cases by what the target can do with them.
 type census struct {
-	// all and runnable count the cases of each profile. Those that the driver cannot run, whatever the server has, are only in skipped.
+	// all and runnable count the cases of each profile. A case that needs something the driver cannot do, such as restarting the server, is counted only
+	// in skipped.
 	all, runnable map[string]int
 	skipped       int
-	// needing counts the cases that each missing feature blocks, unlocks those that would run if only it were added.
+	// needing counts the cases that each missing feature blocks. unlocks counts the cases that would run if that feature alone were added.
 	needing, unlocks map[feature.Set]int
 	// withHook counts the cases that would run if only a topology hook were added.
 	withHook int
@@ -37,7 +38,7 @@ type census struct {
 
 func count(ctx context.Context, cfg runner.Config, cases []*scenario.Case, progress *Progress) census {
 	target, probed := cfg.Target, cfg.Probed
-	shown := probed.Server // has only what the probe has seen
+	shown := probed.Server // a copy that also lacks the commands that the probe could not confirm
 	shown.Lacks |= probed.Untried & feature.Commands
 	var setUps [][]runner.SetUp // of the cases that need no missing feature
 	var profiles []string       // of the same cases
@@ -108,7 +109,7 @@ func writeTLS(ctx context.Context, w io.Writer, target oracle.Driver) {
 	}
 }
 
-// maxFailures is how many ways of failing the table of set-ups shows.
+// maxFailures is how many different reasons for a failed set-up the table shows.
 const maxFailures = 8
 
 // writeSetUps says how the set-ups went.
@@ -132,7 +133,8 @@ func writeSetUps(w io.Writer, n *census) {
 	}
 }
 
-// Write tries the set-ups on cfg.Target, and prints the findings. run returns the command line of slotdiff run for it, with more flags.
+// Write tries the set-ups on cfg.Target, and prints what it has found. run returns the "slotdiff run" command line for that target, with the given flags
+// added.
 func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenario.Case, run func(...string) string, p *Progress) error {
 	target, probed := cfg.Target, cfg.Probed
 	fmt.Fprintf(w, "%s starts and answers PING.\n", target.Identity().Short())
@@ -151,7 +153,7 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 	fmt.Fprintln(tw)
 	has := feature.All &^ (probed.Lacks | probed.Untried)
 	fmt.Fprintf(tw, "It has: %s.\n", cmp.Or(has.Title(), "no feature that the probe could see at work"))
-	if untried := probed.Untried &^ (probed.Lacks | feature.Meet); untried != 0 { // the set-ups try MEET where a case needs it
+	if untried := probed.Untried &^ (probed.Lacks | feature.Meet); untried != 0 { // a set-up that needs CLUSTER MEET has tried it
 		fmt.Fprintf(tw, "The probe saw no effect of, and does not count on: %s.\n", untried.Title())
 	}
 	if probed.Lacks != 0 {
@@ -179,7 +181,7 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 	if advice != "" {
 		fmt.Fprintf(tw, "\n%s\n", advice)
 	}
-	if late != 0 { // the probe of a run does not find them
+	if late != 0 { // a run's probe does not notice that these features are missing
 		reference = append(reference, "--without", late.String())
 	}
 	if n.slowdown > 0 {
@@ -228,7 +230,8 @@ func notes(target oracle.Driver, probed *runner.Probed, n *census) (out []string
 	return out
 }
 
-// nextFlags select the first profile in which something can run, unless the target has everything, or is only a bus.
+// nextFlags returns the --profile flag to suggest for the first run. A target that speaks the cluster bus but stores no data gets the bus profile. Any
+// other target that lacks a feature gets the first profile in which a case can run. A target with every feature needs no flag.
 func nextFlags(probed *runner.Probed, n *census) []string {
 	if probed.Lacks.Has(feature.Data) && !probed.Lacks.Has(feature.Bus) && n.runnable[profile.Bus] > 0 {
 		return []string{"--profile", profile.Bus}

@@ -13,7 +13,8 @@ import (
 // heartbeat is the longest time for which a [Progress] is silent.
 const heartbeat = 5 * time.Second
 
-// Progress prints each stage when it begins, and repeats it with what is awaited while it lasts. It is safe for concurrent use.
+// Progress prints the name of each stage when the stage begins. While the stage lasts, it repeats the name at each heartbeat, with what slotdiff is
+// waiting for. It is safe for concurrent use.
 type Progress struct {
 	say   func(line string)
 	began time.Time
@@ -35,7 +36,7 @@ func NewProgress(say func(line string)) *Progress {
 	return p
 }
 
-// Watching returns a context whose waits are named in the lines.
+// Watching returns a context that tracks the waits made with it, so that the progress lines can name the oldest one.
 func (p *Progress) Watching(ctx context.Context) context.Context {
 	return slowdown.WithWaits(ctx, &p.waits)
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
-// recommendReference says which --oracle suits a server, and returns the flags of run for it. A server that has a real server's name, bus
-// and state file is taken for a fork.
+// recommendReference returns advice on which --oracle suits a server, and the flags for "slotdiff run" that follow the advice. A server is taken for a
+// fork if it reports a known product's name, and has the cluster bus, nodes.conf and the administrative CLUSTER commands.
 func recommendReference(id oracle.Identity, lacks feature.Set) (advice string, flags []string) {
 	if id.How == oracle.Bundled {
 		return "", nil
@@ -46,8 +46,9 @@ func recommendForFork(id oracle.Identity) (advice string, flags []string) {
 	return advice + ", or with the one that it came from: --oracle " + spec + ".", flags
 }
 
-// specOf returns the value of --oracle for the release that a server names: its recorded answers if there are any. It returns "" if no
-// such release is known, as for a development build, which calls itself 255.255.255.
+// specOf returns the value of --oracle for the release that a server claims to be. It prefers the built-in recorded answers of that release series to a
+// live server, except for the series that the cases were recorded from. It returns "" if no such release is known, as for a development build, which calls
+// itself 255.255.255.
 func specOf(id oracle.Identity) string {
 	if id.SameSeries(oracle.RecordedRelease()) {
 		return liveSpecOf(id)
@@ -63,7 +64,8 @@ func specOf(id oracle.Identity) string {
 // versionNumbers captures the series and the patch number of a version, without a suffix such as "-fork.2".
 var versionNumbers = lazyre.New(`^(\d+\.\d+)(\.\d+)?`)
 
-// liveSpecOf returns PRODUCT@VERSION for a release in the server's series, or "". Only the releases up to a pinned one are known to exist.
+// liveSpecOf returns PRODUCT@VERSION for a release in the server's series, such as 8.6, or "" if the series is unknown. A version above the one that
+// package provision pins for the series may not exist, so it is replaced with the pinned one.
 func liveSpecOf(id oracle.Identity) string {
 	m := versionNumbers.FindStringSubmatch(id.Version)
 	if m == nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// trials is what became of one set-up of each kind.
+// trials has the results of building one set-up of each kind.
 type trials struct {
 	kinds  int
 	failed map[string]string // why, by kind
@@ -26,13 +26,13 @@ type trials struct {
 }
 
 var (
-	// particular matches what differs between two runs in a line of a server's log.
+	// particular matches the node IDs and numbers in a line of a server's log, which differ between two runs.
 	particular = lazyre.New(`\b[0-9a-f]{40}\b|[0-9]{2,}`)
 	timedOut   = lazyre.New(`^hang at |says "nothing"|no reply|timeout$|timed out`)
 )
 
-// try builds one set-up of each kind, the simplest. One that fails is tried again, so that a race does not decide, and with more patience
-// if the server did not answer in time.
+// try builds the simplest set-up of each kind. A set-up that fails is tried a second time, so that one lost race does not decide. If the server did not
+// answer in time, the second try has longer timeouts.
 func try(ctx context.Context, cfg runner.Config, all []runner.SetUp, progress *Progress) trials {
 	const patience = 5
 	simplest := map[string]runner.SetUp{}
@@ -75,11 +75,11 @@ func try(ctx context.Context, cfg runner.Config, all []runner.SetUp, progress *P
 	return out
 }
 
-// parallel is how many set-ups are built at once. They mostly wait.
+// parallel returns how many set-ups are built at once. That can be more than the number of CPUs, because a set-up mostly waits.
 func parallel(target oracle.Driver) int {
 	if _, limited := target.(oracle.Limited); limited || !target.Capabilities().Has(oracle.CapMany) {
 		return 1
 	}
-	const members = 6 // of the largest set-up
+	const members = 6 // the number of nodes in the largest set-up
 	return max(1, min(8*resources.CPUs(), resources.Files()/resources.SideFiles(members)))
 }
