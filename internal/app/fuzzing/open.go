@@ -53,7 +53,7 @@ func open(ctx context.Context, c selected, f Fuzzer) (_ context.Context, _ *open
 		}
 	}
 	r.setup, err = onServers(r.suite, c.Parallel)
-	if err == nil && (!f.NeedsNoSeeds || c.Corpus != "") { // a user's corpus also remembers inherited failures
+	if err == nil && (!f.NeedsNoSeeds || c.Corpus != "") { // a user's corpus also records inherited failures
 		err = r.setup.loadSeeds(c.Corpus)
 	}
 	if err != nil {

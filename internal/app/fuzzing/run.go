@@ -60,11 +60,12 @@ type selected struct {
 	Options
 	shard campaign.Shard
 	bugs  *bugs.Collection
-	// began is when the user's time started.
+	// began is when the command started. The time of --max-time counts from then.
 	began time.Time
 }
 
-// selectEpisodes is the first phase. Without --bugs, a campaign has a collection in memory.
+// selectEpisodes is the first phase: it checks the flags, and loads the known bugs. Without --bugs, a campaign keeps its collection of bugs in memory
+// only.
 func selectEpisodes(o Options) (c selected, err error) {
 	c = selected{Options: o, began: time.Now()}
 	if c.shard, err = o.check(); err != nil {
@@ -86,7 +87,8 @@ func selectEpisodes(o Options) (c selected, err error) {
 	return c, nil
 }
 
-// recordFailure notes why a shard could not start, or merge would take an earlier result for this shard's. It returns the error to report.
+// recordFailure writes down why a shard could not start, because merge would otherwise take an older result of that shard for the current one. It returns
+// the error to report.
 func (c selected) recordFailure(engine string, err error) error {
 	if err == nil || c.shard.Count == 1 || c.Resume != "" {
 		return err
@@ -94,11 +96,11 @@ func (c selected) recordFailure(engine string, err error) error {
 	return errors.Join(err, campaign.RecordFailure(c.Output.Dir, engine, c.shard, err))
 }
 
-// rule is the fourth phase. It stores the judge's rulings for later campaigns: new differences where --update-baseline or --learn says, and
-// unclear findings in the collection. The summary has its exit code already.
+// rule is the fourth phase. It stores the judge's rulings for later campaigns: new differences in the baseline (--update-baseline) or in fixtures/versions
+// (--learn), and unclear findings in the collection of bugs. The summary already has its exit code.
 func rule(r *opened, sum *campaign.Summary) error {
 	var unsaved error
-	if r.setup != nil { // each turn of a combined campaign has saved its own
+	if r.setup != nil { // each fuzzer of a combined campaign has already saved its differences
 		unsaved = r.saveDifferences(sum)
 	}
 	if !r.concludes() {
@@ -121,7 +123,8 @@ func (r *opened) saveDifferences(sum *campaign.Summary) error {
 	return err
 }
 
-// publish is the fifth phase. The summary has been printed. Nobody may read the summary of an interrupted campaign, so its bugs stay new.
+// publish is the fifth phase, after the summary has been printed. It writes the job summary, and marks the campaign's bugs as reported. The bugs of an
+// interrupted campaign stay new, because it may be that nobody reads its summary.
 func publish(r *opened, sum *campaign.Summary) error {
 	if !r.concludes() {
 		return nil
@@ -137,5 +140,6 @@ func publish(r *opened, sum *campaign.Summary) error {
 	return errors.Join(err, exit.Prefixed("--bugs", r.bugs.Reported()))
 }
 
-// concludes is false if a combined campaign or another command publishes the results.
+// concludes reports whether this campaign publishes its own results. It does not if it is part of a combined campaign, or if another command such as
+// replay publishes them.
 func (o Options) concludes() bool { return o.combined == nil && !o.Quiet }

@@ -32,11 +32,11 @@ import (
 type setup struct {
 	Env    campaign.Env
 	Target oracle.Identity
-	// Baseline is never nil, unlike that of Env.
+	// Baseline is never nil, unlike Env.Baseline.
 	Baseline *baseline.Baseline
-	// corpus is the digest of all seed cases, and own that of the user's.
+	// corpus is the digest of all seed cases, and own is the digest of the seed cases from --corpus.
 	corpus, own string
-	// inherited has the failures that the user's corpus remembers.
+	// inherited says, by digest, whether the reference also has each failure that the user's corpus records.
 	inherited map[string]bool
 }
 
@@ -60,7 +60,7 @@ func onServers(suite *gate.Suite, parallel int) (_ *setup, err error) {
 	if s.isLimited() && parallel > 1 {
 		return nil, errors.New("--parallel does not work with an addr: server, because slotdiff cannot start more of it")
 	}
-	fit := max(1, resources.Files()/(2*resources.SideFiles(2))) // the smallest episodes; larger ones wait for their files
+	fit := max(1, resources.Files()/(2*resources.SideFiles(2))) // counts the smallest episodes; larger ones wait for free file descriptors
 	s.Env.Parallel = min(parallel, fit)
 	if s.Env.Quirks, err = quirks.Load(); err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func EnvOf(suite *gate.Suite) campaign.Env {
 // ReferenceKind returns the kind of an engine's reference.
 func ReferenceKind(env campaign.Env) refkind.Kind { return refkind.OfFuzzer(env.Oracle, env.OnlyNew) }
 
-// complete adds the options that follow from the sides.
+// complete fills in the campaign's options that depend on the open servers, such as the drivers and the baseline for triage.
 func (s *setup) complete(ctx context.Context, opts *campaign.Options) {
 	env, t := &s.Env, &opts.Triage
 	opts.Target, opts.Corpus, opts.Own = s.Target, s.corpus, s.own
@@ -141,7 +141,7 @@ func (s *setup) loadSeeds(corpusDir string) error {
 // builtInSeeds returns the cases of the suite for a reference, which may be nil.
 func builtInSeeds(reference oracle.Driver) ([]*scenario.Case, error) {
 	cases, err := scenario.Load(catalog.FS())
-	cases = slices.DeleteFunc(slices.DeleteFunc(cases, matrix.IsSheet), packetmatrix.IsSheet) // they are enumerated, and far too long to vary
+	cases = slices.DeleteFunc(slices.DeleteFunc(cases, matrix.IsSheet), packetmatrix.IsSheet) // sheets are enumerated, and too long to mutate
 	if err != nil || reference == nil || feature.DialectOf(reference.Identity()) != bus.Valkey {
 		return cases, err
 	}
@@ -150,7 +150,7 @@ func builtInSeeds(reference oracle.Driver) ([]*scenario.Case, error) {
 	return append(cases, own...), err
 }
 
-// CaseTarget runs the cases of bugs on the servers of a run.
+// CaseTarget returns a target on which the cases of stored bugs can be replayed. It uses the open servers of a run.
 func CaseTarget(suite *gate.Suite) *bugs.Target {
 	env := EnvOf(suite)
 	return bugs.TargetForCases(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed()})
