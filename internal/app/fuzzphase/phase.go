@@ -70,7 +70,7 @@ type Result struct {
 	Accepts bool
 }
 
-// Phases are the two searches of one run: that of fuzz swarm and that of fuzz bus.
+// Phases are the two searches of one run: one by fuzz swarm and one by fuzz bus.
 type Phases struct{ swarm, bus *phase }
 
 // Begin is called before the cases, and starts the searches that can run in parallel with them.
