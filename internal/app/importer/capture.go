@@ -44,7 +44,8 @@ func importCapture(s *session.Session, in *io.SectionReader, opt Options) (*Resu
 	return buildCase(s)
 }
 
-// events leaves out the target's run, which a capture that was saved with a finding holds after the oracle's.
+// events yields the events of a capture, without those of the target's side. A capture that was saved with a finding has two runs: the reference's, and
+// then the target's.
 func events(t *traffic.Traffic) iter.Seq[*traffic.Event] {
 	return func(yield func(*traffic.Event) bool) {
 		for e := range t.Events() {
@@ -61,7 +62,8 @@ func eventPlace(e *traffic.Event) string { return cmp.Or(e.Clock(), "a packet") 
 type clientReader struct {
 	*session.Session
 	unanswered map[*traffic.Event]int // the index of the command's action
-	// internal holds the connections of replication and migration. Running the clients' commands creates them again.
+	// internal holds the source addresses of the connections that servers open for replication and slot migration. Their commands are not imported,
+	// because running the clients' commands creates those connections again.
 	internal map[netip.AddrPort]bool
 	listings session.ListingReader
 }

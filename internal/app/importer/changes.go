@@ -54,7 +54,8 @@ func (b *builder) restart(h *host) {
 	b.done |= session.HintStart
 }
 
-// failOver promotes a replica. where is the place of the evidence, or empty if the user asked for it.
+// failOver writes the steps that promote the replica h. where is the place in the input that implies the failover, or empty if the user asked for it with
+// a "slotdiff:" line.
 func (b *builder) failOver(where string, h *host) {
 	old := h.master
 	if where != "" {
@@ -76,7 +77,7 @@ func (b *builder) failOver(where string, h *host) {
 	b.settle()
 }
 
-// promoted waits for a failover that a step has started.
+// promoted records that the replica h becomes a master, and adds a wait for that. A previous step must have started the failover.
 func (b *builder) promoted(h *host) {
 	old := h.master
 	b.promote(h)
@@ -101,7 +102,8 @@ func (b *builder) hasMajority() bool {
 // The node timeout while a case waits for a failure to be noticed, and Redis's default, in milliseconds.
 const shortTimeout, defaultTimeout = "2000", "15000"
 
-// awaitFailure waits until the running nodes have noticed the stopped ones. No replica takes over meanwhile.
+// awaitFailure adds steps that wait until the running nodes have marked the stopped ones as failing. It shortens the node timeout for the wait, and sets
+// cluster-replica-no-failover on the stopped nodes' replicas, so that none takes over.
 func (b *builder) awaitFailure() {
 	if !slices.ContainsFunc(b.hosts, func(h *host) bool { return h.down && !h.noticed }) {
 		return
@@ -142,7 +144,8 @@ func (b *builder) awaitFailure() {
 	}
 }
 
-// open starts to move a slot, on each side on which the session has not.
+// open starts the migration of a slot with CLUSTER SETSLOT IMPORTING and MIGRATING. It skips a node to which the input itself has sent CLUSTER SETSLOT for
+// that slot.
 func (b *builder) open(s uint16, from, to *host) {
 	b.setSlot(to, s, "IMPORTING", from)
 	b.setSlot(from, s, "MIGRATING", to)
@@ -161,7 +164,7 @@ func (b *builder) setSlot(h *host, s uint16, state string, peer *host) {
 	}
 }
 
-// migrate moves those of the keys that the case has written on a host.
+// migrate adds a MIGRATE step for those of keys that the case has written on the host from.
 func (b *builder) migrate(s uint16, from, to *host, keys []string) {
 	words := []any{"MIGRATE", to.ref("ip"), to.ref("port"), "", "0", "5000", "KEYS"}
 	fixed := len(words)
@@ -175,7 +178,8 @@ func (b *builder) migrate(s uint16, from, to *host, keys []string) {
 	}
 }
 
-// move gives slots to a master. Those without keys are only claimed, because there may be thousands.
+// move writes the steps that give slots to the master to. If there are several slots, those without keys are not migrated one by one, because there may be
+// thousands. The master claims them with ADDSLOTSRANGE and BUMPEPOCH instead.
 func (b *builder) move(slots slot.Set, to *host) {
 	b.settle()
 	var empty slot.Set
@@ -189,7 +193,7 @@ func (b *builder) move(slots slot.Set, to *host) {
 		b.open(s, from, to)
 		b.migrate(s, from, to, slices.Sorted(maps.Keys(b.written[s])))
 		for _, h := range []*host{to, from} {
-			if h == to || from.slots.Len() > 1 { // without its last slot it becomes a replica, and refuses the command
+			if h == to || from.slots.Len() > 1 { // a master that loses its last slot becomes a replica, which refuses SETSLOT
 				b.step(h.name, "CLUSTER", "SETSLOT", strconv.Itoa(int(s)), "NODE", to.ref("id"))
 			}
 		}
@@ -230,7 +234,7 @@ func rangeWords(slots slot.Set) (words []scenario.Word) {
 	return words
 }
 
-// track applies a command that changes the topology to the hosts.
+// track updates the builder's model of the cluster for a command that changes the topology. h is the host that got the command.
 func (b *builder) track(a *session.Action, h *host) {
 	var named *host
 	if at := a.IDArgument(); at > 0 {
@@ -295,7 +299,7 @@ func (b *builder) trackSlot(a *session.Action, h, named *host) {
 			h.migrating[s] = named
 		case a.Arg(3) == "IMPORTING":
 			h.importing[s] = named
-		case a.Arg(3) == "NODE" && named == h: // only the new owner's claim spreads
+		case a.Arg(3) == "NODE" && named == h: // only the new owner's claim spreads by gossip
 			b.assign(slots, h)
 			b.unsettled[h] = true
 		}

@@ -20,18 +20,19 @@ type claimKind uint8
 
 const (
 	owns       claimKind = iota + 1 // the host is the master of the slot
-	disowns                         // it is not, and the redirect was shortened
-	mayOwn                          // it got a command for the slot, and the reply is not shown
-	reads                           // it served the slot after READONLY, as a replica or as the master
-	migrates                        // it is moving the slot to the peer
-	imports                         // it served the slot after ASKING
+	disowns                         // the host is not the slot's master; the report has cut the address from the redirect
+	mayOwn                          // the host got a command for the slot, but the reply is not shown or proves nothing
+	reads                           // the host served the slot after READONLY, as a replica or as the master
+	migrates                        // the host is migrating the slot to the peer
+	imports                         // the host served the slot after ASKING
 	unassigned                      // no node has the slot
-	replicates                      // it is a replica of the peer
-	leads                           // it is a master
+	replicates                      // the host is a replica of the peer
+	leads                           // the host is a master
 	isDown                          // the host finds the cluster down
 )
 
-// witness reads the claims of a session's replies, in order.
+// witness derives a [claim] from each reply of a session, in order. It tracks which connections have sent READONLY or ASKING, because that changes what a
+// reply proves.
 type witness struct {
 	*directory
 	readOnly, asking map[source]bool
@@ -44,7 +45,7 @@ func newWitness(d *directory) *witness {
 // beforeRouting matches the errors that a node gives whether or not it has the slot.
 var beforeRouting = lazyre.New(`^(NOAUTH|NOPERM|CROSSSLOT|LOADING|MASTERDOWN|ERR (unknown|wrong number|Can't execute))`)
 
-// claim returns what an action says. Its kind is zero if that is nothing.
+// claim returns what an action's reply says about the cluster. The claim's kind is zero if the reply says nothing.
 func (w *witness) claim(a *session.Action) claim {
 	if a.Event != nil {
 		return claim{}
@@ -119,7 +120,8 @@ func (w *witness) role(a *session.Action, h *host) claim {
 // clusterError matches the errors that only a node in cluster mode gives.
 var clusterError = lazyre.New(`^(ERR )?(MOVED|ASK|CROSSSLOT|CLUSTERDOWN|TRYAGAIN)\b|in cluster mode`)
 
-// detectStandalone sets standalone if an action could not have happened in a cluster, and nothing else speaks for one.
+// detectStandalone sets s.Standalone if an action could not have happened in a cluster, such as a successful SELECT 1, and nothing else in the input
+// indicates a cluster.
 func detectStandalone(s *session.Session) {
 	isCluster := s.AboutCluster || len(s.Listings) > 0
 	var first *session.Action

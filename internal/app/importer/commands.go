@@ -20,19 +20,20 @@ type connection struct {
 	actor string // "a" or "a/c1"
 
 	inMulti       bool
-	blocking      *session.Action // the command that it waits for
+	blocking      *session.Action // the blocking command whose reply the case has not read yet, or nil
 	db            uint16
 	subscriptions [][2]string // the command and its argument
-	messages      []string    // the comments of the messages that the report shows for it, and that the case has not read yet
+	messages      []string    // the "reported:" comments for the Pub/Sub messages that the case has yet to read on it
 }
 
-// hasState reports whether the command changes or occupies its connection.
+// hasState reports whether the command changes the state of its connection, as MULTI does, or may block the connection.
 func hasState(a *session.Action) bool {
 	return a.MayBlock() || strings.HasPrefix(a.Name(), "CLIENT ") || a.DB != 0 ||
 		a.Is("SELECT", "MULTI", "WATCH", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "READONLY", "ASKING", "HELLO", "AUTH", "RESET", "QUIT")
 }
 
-// planConnections gives each connection of the input one of the case. Those without any state share a node's default connection.
+// planConnections maps each connection of the input to a connection of the case. Connections that never get any state (see [hasState]) share their node's
+// default connection.
 func (b *builder) planConnections() {
 	b.bySource = map[source]*connection{}
 	b.setsPassword = slices.ContainsFunc(b.Actions, func(a *session.Action) bool {
@@ -140,10 +141,11 @@ func (b *builder) perform(a *session.Action) {
 // expiring matches the arguments that give a key a time to live.
 var expiring = lazyre.New(`(?i)^(h?p?expire|p?setex|ex|px)$`)
 
-// maxPause is the longest sleep of a shell that a case repeats.
+// maxPause is the longest pause that a case makes for a sleep in a shell script. A longer sleep is shortened.
 const maxPause = 10 * time.Second
 
-// sleep lets the time pass that the shell slept, if a key could expire in it. For changes of the cluster, the case waits anyway.
+// sleep adds a pause for the time that the shell slept before a command, but only if an earlier command has set a time to live. A sleep that waits for a
+// change of the cluster is not needed, because the case has its own waits for those.
 func (b *builder) sleep(a *session.Action, h *host) {
 	if a.Pause > maxPause && b.expires {
 		b.Note(a.Where, "the sleep before this command was shortened to %v", maxPause)
@@ -160,13 +162,13 @@ func isAutomatic(a *session.Action) bool {
 	return !a.Typed && (a.Is("COMMAND", "CLIENT SETINFO", "CLIENT MAINT_NOTIFICATIONS") || a.Is("COMMAND DOCS") && len(a.Args) == 2)
 }
 
-// machineDirective matches the directives that would let a stranger's report write files or listen anywhere.
+// machineDirective matches the directives with which an untrusted report could make a server write files or listen anywhere.
 var machineDirective = lazyre.New(
 	`(?i)^(dir|dbfilename|append(file|dir)name|(log|pid|acl)file|cluster-config-file|unixsocket.*|bind|port|tls-.*|protected-mode)$`)
 
 const noteDatabase = "a cluster has only database 0, which is used instead"
 
-// leftOut reports whether a command cannot be part of a case, and says why.
+// leftOut reports whether a command cannot be part of a case. For most such commands, it adds a note that says why.
 func (b *builder) leftOut(a *session.Action) bool {
 	why := ""
 	switch {
@@ -344,7 +346,7 @@ func (b *builder) receive(c *connection) {
 	}
 }
 
-// end reads what is outstanding, and looks at the state that the commands left.
+// end adds the last steps: they read the replies and messages that are still outstanding, and take a snapshot of the keys if the input has only writes.
 func (b *builder) end() {
 	b.settle()
 	for _, c := range b.connections {
@@ -367,10 +369,11 @@ func (b *builder) foldText(text string) string {
 	return folded
 }
 
-// words returns a command with names for ids and addresses. ok is false if it could still make a server dial another machine.
+// words returns the words of a command for the case, with references such as $a.id in place of node IDs and addresses. ok is false if the command could
+// still make a server connect to another machine.
 func (b *builder) words(a *session.Action, h *host) (words []scenario.Word, ok bool) {
 	cmd, _ := a.Command()
-	// a name would change a key's slot
+	// Keys, channels and values stay as they are: a reference such as $a.addr in a key would change the key's slot.
 	data := cmd != nil && cmd.HasKeys() || a.Is("PUBLISH", "SUBSCRIBE", "SPUBLISH", "SSUBSCRIBE", "CLUSTER KEYSLOT")
 	for i, arg := range a.Args {
 		switch {
@@ -392,7 +395,7 @@ func (b *builder) words(a *session.Action, h *host) (words []scenario.Word, ok b
 	}
 	named := slices.Clone(words)
 	if !session.KnownCommand(a.Args[0]) {
-		words[0] = scenario.Lit(a.Arg(0)) // verbs are in lower case
+		words[0] = scenario.Lit(a.Arg(0)) // in lower case it could be taken for a verb of the case format
 	}
 	var guard loopback.Guard
 	if at > 0 && a.Dialed() == "" && !guard.Host([]byte(a.Args[at])) {

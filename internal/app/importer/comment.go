@@ -12,10 +12,12 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// comparableField matches the fields of INFO and CLUSTER INFO that the commands of a report decide, rather than its machine or its history.
+// comparableField matches the fields of INFO and CLUSTER INFO whose values follow from a report's commands, and not from the reporter's machine or from
+// what the server did before.
 var comparableField = lazyre.New(`^(cluster_slots_p?fail|connected_slaves|db\d+)$`)
 
-// maxFiltered is the number of fields up to which a reply counts as the result of a search, so that all of them matter.
+// maxFiltered is the number of fields up to which a reply to INFO is taken for the output of a filter such as grep. The reporter has then chosen the
+// fields, so they are compared even if [comparableField] does not match them.
 const maxFiltered = 3
 
 // reportedAnswer returns the comment that holds an action's reply, or "" if the input shows none.
@@ -42,7 +44,8 @@ func (b *builder) reportedAnswer(a *session.Action) string {
 	return commentText(reported.Prefix + text)
 }
 
-// comparableNames returns the fields that the case should reproduce. Keys that a server had before the report's first write are unknown.
+// comparableNames returns the names of the reported fields that the case should reproduce. Key counts such as db0 are not expected before the report's
+// first write, because the keys that the server had until then are unknown.
 func (b *builder) comparableNames(fields map[string]string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(fields)), func(name string) bool {
 		decided := reported.ClusterField.MatchString(name) || comparableField.MatchString(name) && (b.hasWritten || !strings.HasPrefix(name, "db"))
@@ -76,7 +79,8 @@ func (b *builder) describe(l *session.Listing) string {
 	return strings.Join(members, reported.MemberSeparator)
 }
 
-// cutMessages removes the messages from what redis-cli printed after a subscription, and returns their comments.
+// cutMessages removes the Pub/Sub messages from the reply to a SUBSCRIBE command, where redis-cli prints them. It returns a "reported:" comment for each,
+// for the step that will receive the message.
 func cutMessages(a *session.Action) (comments []string) {
 	if !strings.HasSuffix(a.Name(), "SUBSCRIBE") || len(a.Reply) == 0 || a.Failure() != "" {
 		return nil
@@ -117,7 +121,8 @@ func tokenText(t reported.Token) string {
 // maxComment is the length of the longest comment, in characters.
 const maxComment = 1000
 
-// commentText makes a text fit for the end of a step's line.
+// commentText makes a text fit as the comment at the end of a step's line. It replaces unprintable characters with "?", and cuts the text to maxComment
+// characters.
 func commentText(text string) string {
 	runes := []rune(strings.Map(func(r rune) rune {
 		if strconv.IsPrint(r) {

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// behavior matches the directives of a report that are kept. Others concern files, ports or the machine.
+// behavior matches the directives of a report that the case keeps. The others are left out, because many concern files, ports or the machine.
 var behavior = lazyre.New(`^(cluster-(allow-.*|require-full-coverage|node-timeout|(replica|slave)-(no-failover|validity-factor)|` +
 	`migration-barrier|slot-stats-enabled|preferred-endpoint-type|announce-(hostname|human-nodename))|appendonly|maxmemory(-policy)?|` +
 	`notify-keyspace-events|repl-diskless-.*|lazyfree-.*|replica-(read-only|serve-stale-data)|min-replicas-.*|` +
@@ -32,7 +32,7 @@ func (b *builder) configure(h *host) {
 	}
 }
 
-// isFor reports whether a configuration is that of a host. A report's only one stands for all nodes, whatever its port.
+// isFor reports whether a configuration applies to a host. If a report has only one configuration, it applies to all nodes, whatever port it names.
 func (b *builder) isFor(c *session.Config, h *host) bool {
 	return len(b.Configs) == 1 || c.Port == "" || c.Port == h.addr.Port
 }

@@ -8,14 +8,14 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// elections are the promotions of the real node of a capture. The case has no timing, so the node never starts an election by itself:
-// CLUSTER FAILOVER starts each one that it won, and the votes follow at once.
+// elections tracks the elections that the real node won in a capture. The case does not reproduce the capture's timing, so the node never starts an
+// election by itself: CLUSTER FAILOVER starts each one, and the puppets' votes follow at once.
 type elections struct {
-	votes map[uint64][]*traffic.Event // to the node, by epoch
+	votes map[uint64][]*traffic.Event // the votes that the node received, by epoch
 	asked map[uint64]bool             // the epochs in which it asked for votes
 	// won holds the config epochs with which the node became a master, and whether the case has promoted it yet.
 	won       map[uint64]bool
-	isReplica bool   // in its latest packet
+	isReplica bool   // the node was a replica in its latest packet
 	epoch     uint64 // the highest config epoch that it has announced as a master
 	voters    int    // the masters with slots that the node knows at the start
 	voting    bool   // the case is sending votes
@@ -60,7 +60,7 @@ func (r *replayer) isCastVote(p *bus.Packet) bool {
 	return p.Type == bus.TypeAuthAck && r.won[p.CurrentEpoch]
 }
 
-// elect promotes the node where the capture starts to.
+// elect writes the steps that promote the node. e is the first packet in the capture that shows the promotion.
 func (r *replayer) elect(e *traffic.Event) {
 	epoch := promotionEpoch(e.Packet)
 	r.won[epoch] = true

@@ -12,17 +12,18 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// host is a node of the input, and a node or puppet of the case. The builder keeps its fields up to date as it writes steps.
+// host is a node of the input, which becomes a real node or a puppet in the case. The builder updates its fields as it writes steps.
 type host struct {
 	name   string
 	addr   session.Address
 	ports  []string // the client ports that listings show: with TLS, a node may have two
 	hasID  bool
 	puppet bool
-	// listed is set if a listing shows it, and aliased once an address that the listing does not have is taken for it.
+	// listed is set if a listing shows the host. aliased is set once an address that is not in the listing, such as a prompt's, has been matched with the
+	// host.
 	listed, aliased bool
 	failsLater      bool            // a listing shows it as failed
-	stopped         *session.Action // the first that stops it, or nil
+	stopped         *session.Action // the first action that stops the host, or nil
 	last            *session.Action // the latest command for it so far, or nil
 
 	slots                slot.Set
@@ -30,9 +31,9 @@ type host struct {
 	migrating, importing map[uint16]*host
 	group                int // hosts that have met are in one group
 	directives           [][2]string
-	down, noticed        bool     // noticed is set once the case has waited for the others to find it down
-	handled              slot.Set // the session itself has sent it CLUSTER SETSLOT for these
-	// awaited is the size of its group when the case last waited for it to be ready, or 0.
+	down, noticed        bool     // noticed is set once the case has waited for the others to mark the host as failing
+	handled              slot.Set // the slots for which the input itself has sent the host CLUSTER SETSLOT
+	// awaited is the size of the host's group when the case last waited for the host to report cluster_state:ok, or 0 if the case must wait again.
 	awaited int
 }
 
@@ -57,9 +58,10 @@ type directory struct {
 	hosts  []*host
 	byAddr map[session.Address]*host
 	byID   map[string]*host
-	// myself is the host that a listing marks as such, until a prompt is found to be it.
+	// myself is the host that a listing flags as "myself". It is reset to nil once a prompt's address has been matched with that host.
 	myself *host
-	// portsDiffer is set if the input has several ports. A port then identifies a node whose machine has several names.
+	// portsDiffer is set if the input has several ports. A port alone then identifies a node, even if the input spells its host in several ways, such as
+	// 127.0.0.1 and 10.0.0.5.
 	portsDiffer bool
 }
 
@@ -159,7 +161,7 @@ func (d *directory) nameHosts() {
 // idOrAddress matches what may be a node's id or address within a text.
 var idOrAddress = lazyre.New(`\b[0-9a-f]{40}\b|[\w.-]*:\d{1,5}\b`)
 
-// fold replaces the ids and addresses of hosts in a text with references.
+// fold replaces the IDs and addresses of hosts in a text with references such as $a.id and $a.addr.
 func (d *directory) fold(text string) (w scenario.Word) {
 	from := 0
 	for _, m := range idOrAddress.FindAllStringIndex(text, -1) {

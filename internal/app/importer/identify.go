@@ -16,7 +16,7 @@ var (
 	nodeID      = lazyre.New(`^"?(\w{40})"?$`)
 )
 
-// addressesIn returns those that an action is sent to, dials or shows in its reply. The first may be empty.
+// addressesIn returns the addresses that an action is sent to, dials or shows in its reply. The first is the one that it is sent to, and may be empty.
 func addressesIn(a *session.Action) []string {
 	_, _, to := a.Redirect()
 	_, master := shownRole(a)
@@ -80,7 +80,7 @@ func (b *builder) listHosts(l *session.Listing) {
 		}
 		if h == nil {
 			addr := session.ParseAddress(m.Addr)
-			if m.Myself && l.Asked != nil && strings.HasPrefix(m.Addr, ":") { // it has not learned its address yet
+			if m.Myself && l.Asked != nil && strings.HasPrefix(m.Addr, ":") { // the node has not learned its own IP address yet
 				addr.IP = session.ParseAddress(l.Asked.Addr).IP
 			}
 			h = b.at(addr.String())
@@ -110,7 +110,8 @@ func (b *builder) listHosts(l *session.Listing) {
 	}
 }
 
-// guessID gives an id that the input does not explain to a node without one. A node does not name itself, except in SETSLOT NODE.
+// guessID assigns a node ID that the input does not explain to a host that has no ID yet. It rules out the hosts that were sent a command with that ID,
+// because a node is rarely sent its own ID, except in SETSLOT NODE, CLUSTER REPLICAS and CLUSTER SLAVES.
 func (b *builder) guessID(a *session.Action, id string) {
 	var naming []*host
 	for _, other := range b.Actions {
@@ -122,7 +123,7 @@ func (b *builder) guessID(a *session.Action, id string) {
 	if len(candidates) == 0 {
 		candidates = []*host{b.newHost(session.Address{})}
 	}
-	// "<id-of-7001>" names its node.
+	// A placeholder such as "<id-of-7001>" has the port of its node.
 	h := candidates[max(0, slices.IndexFunc(candidates, func(h *host) bool {
 		return len(id) != idLength && h.addr.Port != "" && strings.Contains(id, h.addr.Port)
 	}))]
@@ -136,7 +137,8 @@ type guess struct {
 	host      *host
 }
 
-// separate keeps the nodes that the session introduces with CLUSTER MEET out of the cluster that it starts with.
+// separate puts each node that the input joins with CLUSTER MEET into a group of its own, so that the set-up does not join it beforehand. The hosts in
+// initial are in the cluster from the start.
 func (b *builder) separate(initial []*host) {
 	stay := slices.Clone(initial)
 	for i, a := range b.Actions {
@@ -159,8 +161,8 @@ func (b *builder) separate(initial []*host) {
 	}
 }
 
-// Above these sizes, the nodes that no command involves are left out of a cluster. A command that lists or counts the nodes involves all,
-// as long as they fit on a machine.
+// In a cluster of more than maxNodes nodes, the nodes that no command involves are left out. If a command lists or counts the nodes, or the user has given
+// the topology, all nodes are kept up to maxListed, which still fits on one machine.
 const maxNodes, maxListed = 6, 24
 
 func (b *builder) shrink() {

@@ -4,10 +4,10 @@
 // Package session reads the input, except for a capture (capture.go). The builder infers the cluster that the session needs and writes the
 // steps, with names in place of ids and addresses. Nothing is started here: Redis's answers are recorded later.
 //
-// For each role and slot, the earliest evidence counts, and a listing beats a reply. A served key or a MOVED shows an owner, ASK or
-// TRYAGAIN a moving slot, and the input's own MEET, ADDSLOTS and REPLICATE what must not exist at the start. If later evidence differs and
-// the text in between speaks of a failover, a stopped node or a migration, the case gets those steps. Otherwise a note says what
-// contradicts.
+// For each role and slot, the earliest evidence counts, and a listing of the cluster beats a reply. A served key or a MOVED shows a slot's owner, and ASK
+// or TRYAGAIN shows a slot in migration. The input's own MEET, ADDSLOTS and REPLICATE show what the set-up must not have done already. If later evidence
+// differs, and the text in between mentions a failover, a stopped node or a migration, the case gets the steps for that. Otherwise a note names the
+// contradiction.
 //
 // A command goes to the node at its prompt, or else to the one that a caption names, as "On the replica (port 7001):" does.
 // A label such as "Client 2:" or a prompt such as "client2>" selects a connection, and a blocking command becomes the steps send and recv.
@@ -88,7 +88,8 @@ func isHexDump(in *io.SectionReader) bool {
 
 var errTooLarge = fmt.Errorf("the case would be larger than %d MiB; lower --limit", scenario.MaxSize>>20)
 
-// maxChecked is the number of steps after which commands on keys are not read back. That would double the memory for a long input.
+// maxChecked is the number of steps after which [builder.finish] no longer parses and checks the plain commands on keys. Checking all of them would double
+// the memory that a long input needs.
 const maxChecked = 5000
 
 func onlyTouchesKeys(s *scenario.Step) bool {
@@ -99,7 +100,7 @@ func onlyTouchesKeys(s *scenario.Step) bool {
 	return c != nil && c.HasKeys() && !c.Has(table.MovableKeys) // scripts and MIGRATE have movable keys
 }
 
-// finish formats the case and checks it as record would.
+// finish formats the case, and checks that it is valid, as slotdiff record would.
 func (b *builder) finish() (*Result, error) {
 	if b.commands+b.packets == 0 {
 		return nil, b.NothingFound()

@@ -15,15 +15,16 @@ import (
 type inference struct {
 	*builder
 	evidence []evidence
-	// initial holds the hosts of the listings that precede every change, and settled their slots.
+	// initial holds the hosts that are in the cluster at the start, according to the listings. settled holds the slots whose owner a listing shows before
+	// any change.
 	initial []*host
 	settled slot.Set
 	decided map[*host]bool   // the role is known
-	owners  map[uint16]*host // what the replies show; nil if the slot starts unassigned
+	owners  map[uint16]*host // the first owner of each slot, as the replies show it; nil if the slot starts unassigned
 	// fromScratch is set if the cluster starts without slots.
 	fromScratch bool
-	slotless    []*host // they become replicas, so they start without slots
-	// guessedPairs is set if only the usual layout says which master a replica follows.
+	slotless    []*host // the hosts that a command later makes replicas, so they start without slots
+	// guessedPairs is set if the pairing of replicas and masters comes only from the layout that redis-cli --cluster create usually makes.
 	guessedPairs bool
 }
 
@@ -31,7 +32,7 @@ type inference struct {
 type evidence struct {
 	claim
 	*session.Action
-	hints session.Hint // of all prose before it
+	hints session.Hint // the changes that all prose before the action mentions
 }
 
 func (b *builder) infer() {
@@ -75,8 +76,8 @@ func (in *inference) gather() {
 	}
 }
 
-// adoptListings lays the listings over each other, the most reliable last: those after a change, the layout that redis-cli usually
-// creates, those before any change, and the user's.
+// adoptListings applies the listings to the hosts in order of reliability, so that each overrides those before it. First come the listings made after a
+// change, then the layout that redis-cli usually creates, then the listings made before any change, and last the user's --topology.
 func (in *inference) adoptListings() {
 	firstChange := slices.IndexFunc(in.Actions, func(a *session.Action) bool {
 		return a.ChangesTopology() || a.Hints != 0 || a.StopsNode() || a.Event != nil && a.Event.Kind != session.EventStart
@@ -148,7 +149,7 @@ func (in *inference) masterOf(replica *host) *host {
 	return in.newHost(session.Address{})
 }
 
-// pairReplicas takes from a later listing which master each replica follows. redis-cli picks them at random.
+// pairReplicas takes from a later listing which master each replica follows, because redis-cli --cluster create does not always pair them in the same way.
 func (in *inference) pairReplicas(l *session.Listing) {
 	for _, m := range l.Members {
 		slots := m.Slots
@@ -163,7 +164,7 @@ func (in *inference) pairReplicas(l *session.Listing) {
 
 func firstSlot(slots slot.Set) uint16 { return uint16(slots.Next(0)) }
 
-// inferRoles makes a replica of each node that acts as one, unless a command of the session does that.
+// inferRoles decides that each node which acts as a replica starts as one, unless a command in the input makes it a replica later.
 func (in *inference) inferRoles() {
 	owner := map[uint16]*host{} // the latest that a reply has shown
 	for i, e := range in.evidence {
@@ -193,14 +194,14 @@ func (in *inference) inferRoles() {
 			in.adoptReplicas(e)
 		}
 	}
-	for _, addr := range in.Replicas { // a caption counts only where nothing else does
+	for _, addr := range in.Replicas { // a caption such as "On the replica:" counts only without other evidence
 		if h := in.at(addr); !h.listed {
 			in.makeReplica(h, nil)
 		}
 	}
 }
 
-// stopsBefore reports whether the session stops a host before the evidence with an index.
+// stopsBefore reports whether the input stops the host h before the action of in.evidence[index]. h may be nil.
 func (in *inference) stopsBefore(h *host, index int) bool {
 	if h == nil || h.stopped == nil {
 		return false
@@ -226,7 +227,7 @@ func (in *inference) inferReader(e evidence, owner *host, later []evidence) {
 	}
 }
 
-// see notes the first owner of slots. h is nil if they start unassigned.
+// see records h, or its master, as the first owner of those slots whose first owner is not known yet. h is nil if the slots start unassigned.
 func (in *inference) see(slots slot.Set, h *host) {
 	if h != nil && h.master != nil {
 		h = h.master
@@ -268,7 +269,7 @@ func (in *inference) inferOwners() {
 			in.seeElsewhere(e.Event.Slots, h)
 		}
 	}
-	for _, e := range in.evidence { // these count only where nothing else does
+	for _, e := range in.evidence { // weaker evidence, for the slots that are still unknown
 		switch s := single(e.claim.slot); {
 		case in.fromScratch, e.kind == 0:
 		case e.kind == disowns, e.kind == imports:
@@ -279,7 +280,8 @@ func (in *inference) inferOwners() {
 	}
 }
 
-// undoFailover gives a host its slots back if a later listing shows it as failed, or as a replica of their new master.
+// undoFailover handles a claim that a host owns a slot, when a later listing shows the host as failed or as a replica of the slot's new master. A failover
+// must have happened in between, so the host starts as the master, and the new master as its replica.
 func (in *inference) undoFailover(c claim) {
 	_, seen := in.owners[c.slot]
 	winner := in.owner(c.slot)
@@ -288,7 +290,8 @@ func (in *inference) undoFailover(c claim) {
 	}
 }
 
-// seeElsewhere notes that slots do not start on a host.
+// seeElsewhere records that slots do not start on h. Each gets another master as its first owner, unless a reply or a listing has already decided its
+// owner.
 func (in *inference) seeElsewhere(slots slot.Set, h *host) {
 	for s := range slots.All() {
 		if _, seen := in.owners[s]; !seen && !in.settled.Has(s) && (in.owner(s) == nil || in.owner(s) == h) {
@@ -310,7 +313,8 @@ func (in *inference) otherMaster(h *host) *host {
 	return in.newHost(session.Address{})
 }
 
-// distribute assigns the slots. One of which nothing is known goes with the nearest known one, where no listing says otherwise.
+// distribute assigns the slots to the masters. A slot that neither a reply nor a listing says anything about goes to the owner of the nearest slot that a
+// reply has shown.
 func (in *inference) distribute() {
 	info, hasInfo := in.firstInfo()
 	assigned := in.assigned()
@@ -349,7 +353,7 @@ func (in *inference) distribute() {
 	}
 }
 
-// isCovered reports whether the cluster works, so that a listing without some slots shows only a part of it.
+// isCovered reports whether the input shows that all slots are assigned. A listing that lacks some slots is then only an excerpt.
 func (in *inference) isCovered(info map[string]string) bool {
 	if slices.ContainsFunc(in.evidence, func(e evidence) bool {
 		return e.kind == unassigned || e.Is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE")
@@ -375,11 +379,12 @@ func (in *inference) firstInfo() (fields map[string]string, ok bool) {
 	return nil, false
 }
 
-// followInfo adds the nodes that CLUSTER INFO counts and nothing else shows, and gives as many of them slots as it says.
+// followInfo makes the cluster match the first reply to CLUSTER INFO. It adds the nodes that cluster_known_nodes counts and nothing else shows, unassigns
+// the slots beyond cluster_slots_assigned, and gives slots to further masters until there are cluster_size of them.
 func (in *inference) followInfo() {
 	info, _ := in.firstInfo()
 	count := func(name string) int {
-		n, _ := strconv.Atoi(info["cluster_"+name]) // a missing field asks for nothing
+		n, _ := strconv.Atoi(info["cluster_"+name]) // a missing field is zero, which changes nothing
 		return n
 	}
 	var added []*host

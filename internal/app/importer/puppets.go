@@ -13,7 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// replayer writes the case of one node of a capture. Its peers become puppets that repeat what they sent it, without repetitions.
+// replayer writes the case for one node of a capture. The node's peers become puppets that send it the same packets, without the heartbeats that say
+// nothing new.
 type replayer struct {
 	*builder
 	node    *host
@@ -21,10 +22,10 @@ type replayer struct {
 	first   map[*host]*bus.Packet // the first packet of each sender
 	fields  map[*host][]string    // what each puppet announces
 	reports map[[2]*host]bus.NodeFlags
-	known   map[*host]bool // to the node
+	known   map[*host]bool // the peers that the node knows at this point
 	dialed  map[*host]bool
 	silent  map[*host]bool
-	// planned holds the commands to the node and its first MEET to each peer, by their position among the events. A MEET has no action.
+	// planned holds the commands to the node, and the node's first MEET packet to each peer, by their index among the events. The action of a MEET is nil.
 	planned map[int]*session.Action
 	elections
 }
@@ -157,7 +158,7 @@ func (r *replayer) study(t *traffic.Traffic) {
 			r.Note(eventPlace(e), "a packet was left out, because it is cut or malformed; slotdiff decode shows it")
 			continue
 		}
-		if e.Packet.Light { // it says nothing of its sender
+		if e.Packet.Light { // a light header says nothing about its sender
 			continue
 		}
 		from, to := r.peer(e.Sender), r.byID[e.Receiver.String()] // to is nil if the receiver is unknown
@@ -201,7 +202,7 @@ func (r *replayer) studyPacket(e *traffic.Event, from *host) {
 
 func (r *replayer) idRef(id bus.ID) string { return r.peer(id).ref("id").String() }
 
-// announced returns the fields of a puppet that sends a packet.
+// announced returns the fields that a puppet must be set to, such as its flags, slots and epochs, so that it sends the same header as p.
 func (r *replayer) announced(p *bus.Packet) []string {
 	master := "-"
 	if !p.ReplicaOf.IsZero() {
@@ -233,7 +234,8 @@ func (r *replayer) fieldStep(actor string, words ...string) *scenario.Step {
 // ownID is the id of the node. It is fixed, because puppets that replicate it have to name it before it starts.
 var ownID = strings.Repeat("a", idLength)
 
-// setUpPuppets starts the puppets, and the node with a nodes.conf of what they and it first announced.
+// setUpPuppets starts the puppets, and then the node. The node's nodes.conf is built from the first packet that the node and each peer sent in the
+// capture.
 func (r *replayer) setUpPuppets() {
 	r.section("set-up")
 	puppets := r.hosts[1:]
@@ -374,7 +376,8 @@ func (r *replayer) deliverPacket(p *bus.Packet) {
 	}
 }
 
-// packetOverrides returns the fields that one packet has and its puppet does not.
+// packetOverrides returns the header fields that must be given in the step that sends p, because they are not part of the puppet's state: an unusual
+// protocol version, and message flags.
 func packetOverrides(p *bus.Packet) (fields []string) {
 	if p.Ver != bus.Version {
 		fields = append(fields, fmt.Sprint("ver=", p.Ver))

@@ -11,8 +11,9 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// reconcile compares what an action's reply says with the cluster that the steps so far have made. If the report explains why they differ,
-// it adds the steps that the report leaves out. Otherwise it says what contradicts, because that may be the bug.
+// reconcile compares what an action's reply says about the cluster with the cluster that the steps so far have built. If they differ and the report
+// explains why, for example by mentioning a failover, it adds the steps that the report leaves out. Otherwise it adds a note on the contradiction, because
+// that may be the bug.
 func (b *builder) reconcile(a *session.Action) {
 	b.Hints |= a.Hints
 	if a.Listing != nil {
@@ -93,7 +94,8 @@ func (b *builder) reconcileOwner(a *session.Action, c claim) {
 	}
 }
 
-// reconcileMove opens a slot, and moves the keys that the reply shows to have left. to may be nil.
+// reconcileMove starts the migration of slot s, and migrates the keys that the reply shows to have left the host from. to is nil if the reply does not
+// name the destination.
 func (b *builder) reconcileMove(a *session.Action, from, to *host, s uint16) {
 	if to == nil {
 		to = from.migrating[s]
@@ -112,7 +114,7 @@ func (b *builder) reconcileMove(a *session.Action, from, to *host, s uint16) {
 	keys := a.Keys()
 	switch {
 	case len(keys) == 0, a.Succeeded() && a.Reply[0] == "(nil)":
-	case strings.HasPrefix(a.Failure(), "TRYAGAIN"): // only some of them are left
+	case strings.HasPrefix(a.Failure(), "TRYAGAIN"): // TRYAGAIN means that only some of the keys have moved
 		b.migrate(s, from, to, keys[:1])
 	default:
 		b.migrate(s, from, to, keys)
@@ -123,7 +125,8 @@ func (b *builder) explainsFailover(replica *host) bool {
 	return replica.master.down || b.Hints&(session.HintFailOver|session.HintStop) != 0
 }
 
-// reconcileRole checks that a host is a master, or a replica. master may be nil.
+// reconcileRole checks that h is a master if isMaster is set, and otherwise a replica of master, which is nil if the input does not name it. If h has
+// another role, it adds a failover or notes the contradiction.
 func (b *builder) reconcileRole(where string, h, master *host, isMaster bool) {
 	if i := slices.IndexFunc(b.hosts, func(o *host) bool { return o.master == h }); !isMaster && master == nil && i >= 0 {
 		master = b.hosts[i]
@@ -143,7 +146,8 @@ func (b *builder) reconcileRole(where string, h, master *host, isMaster bool) {
 	}
 }
 
-// reconcileDown stops a master if the cluster is down although every slot is assigned.
+// reconcileDown handles a reply that says that the cluster is down. If every slot is assigned, a master must have failed. It then stops one that gets no
+// later command, unless one is stopped already, and waits until the others have noticed.
 func (b *builder) reconcileDown(a *session.Action, h *host) {
 	assigned, masters := b.assigned(), b.mastersWithSlots()
 	if assigned.Len() < slot.Count || slices.ContainsFunc(masters, func(m *host) bool { return m.group != h.group }) {
@@ -232,7 +236,7 @@ func (b *builder) reconcileMember(where string, m *reported.Member) {
 // maxPlaces is how many places one note names.
 const maxPlaces = 10
 
-// noteUnused says where the prose speaks of a change that the case does not make at that place.
+// noteUnused adds a note for each place at which the prose mentions a change, such as a failover, that the case does not make there.
 func (b *builder) noteUnused(mentions []session.Mention) {
 	for _, kind := range []struct {
 		hint       session.Hint

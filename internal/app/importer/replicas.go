@@ -44,7 +44,7 @@ func shownReplicas(a *session.Action) (addrs []string, n int) {
 				addrs = append(addrs, m[1]+":"+m[2])
 			}
 		}
-		n, _ = strconv.Atoi(fields["connected_slaves"]) // a missing field asks for none
+		n, _ = strconv.Atoi(fields["connected_slaves"]) // a missing field counts as zero
 	} else if role, _ := shownRole(a); role == "master" {
 		values := reported.Scalars(a.Tokens())
 		for i := 2; i+2 < len(values); i += 3 {
@@ -61,7 +61,8 @@ func showsChain(a *session.Action) bool {
 	return role == "slave" && n > 0
 }
 
-// adoptReplicas makes replicas of the nodes that a reply lists as such, unless they have served slots.
+// adoptReplicas makes replicas of the nodes that a reply to INFO or ROLE lists as such. If prose before the reply mentions a change, it skips a node that
+// some reply shows as a slot's owner, because that node may have started as a master.
 func (in *inference) adoptReplicas(e evidence) {
 	addrs, _ := shownReplicas(e.Action)
 	for _, addr := range addrs {
@@ -74,7 +75,8 @@ func (in *inference) adoptReplicas(e evidence) {
 	}
 }
 
-// completeReplicas adds the replicas that a reply lists after a change, and those that it only counts before any.
+// completeReplicas adds the replicas that a reply lists, also after a change of the cluster. Before any change, it also adds a host for each replica that
+// a reply only counts, as in connected_slaves:2.
 func (in *inference) completeReplicas() {
 	changed := false
 	for _, e := range in.evidence {
@@ -121,7 +123,8 @@ func (in *inference) makeReplica(h, master *host) {
 
 // likelyMaster returns the host that a replica follows if nothing names it.
 func (in *inference) likelyMaster(h *host) *host {
-	// It redirects to its master before it owns a slot, and it later owns a slot that its master had.
+	// isRelated reports whether o looks like h's master: h redirects a client to o, or h also owns one of o's slots at some time. Only o's slots from
+	// before the first event or CLUSTER FAILOVER on h count.
 	isRelated := func(o *host) bool {
 		for _, e := range in.evidence {
 			if in.at(e.Addr) == h && (e.Event != nil || e.Is("CLUSTER FAILOVER")) {
@@ -186,7 +189,8 @@ func (b *builder) planOffsets() {
 	}
 }
 
-// awaitLink waits until a replica follows its master. Without writes, its offset stays 0 until the master's first PING.
+// awaitLink adds a wait until a replica's link to its master is up. If the case shows replication offsets, it also waits for an offset above 0: without
+// writes, the offset stays 0 until the master's first PING.
 func (b *builder) awaitLink(h *host) {
 	if b.showsOffsets {
 		b.wait(h, "INFO replication | master_link_status slave_repl_offset", "master_link_status:up", "slave_repl_offset:<offset>")
@@ -195,8 +199,9 @@ func (b *builder) awaitLink(h *host) {
 	}
 }
 
-// spreadOffsets waits until the nodes that are asked about replicas know their offsets. CLUSTER SLOTS omits a replica whose offset is not
-// known to be above 0. PUBLISH sends every node a header with the offset, which a heartbeat may take seconds to do.
+// spreadOffsets adds waits until the nodes that the input asks for ROLE, CLUSTER SLOTS or CLUSTER SHARDS know the replicas' offsets. CLUSTER SLOTS omits a
+// replica whose offset is not known to be above 0. A PUBLISH speeds this up: it sends every node a bus header with the sender's offset at once, while the
+// next heartbeat may take seconds.
 func (b *builder) spreadOffsets(running []*host) {
 	var slotMaps []question
 	for _, h := range running {
@@ -230,7 +235,8 @@ func asksReplication(a *session.Action) bool {
 	}))
 }
 
-// stableFields returns the pipe that reduces INFO to a host's role and the reported fields. With replication, many others depend on timing.
+// stableFields returns the filter, such as "| connected_slaves role", that reduces a reply to INFO to the fields about the host's role and the fields that
+// the report shows. With replication, many other fields depend on timing. It returns nil if the command needs no filter.
 func (b *builder) stableFields(a *session.Action, h *host) []scenario.Word {
 	if !b.replicates || !asksReplication(a) || a.Failure() != "" {
 		return nil

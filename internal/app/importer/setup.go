@@ -26,9 +26,9 @@ type builder struct {
 	// written holds the keys that the case may have written, by slot, with the host that has each.
 	written map[uint16]map[string]*host
 	scripts session.Scripts
-	// replicates is set if a node is a replica at some time, and showsOffsets if an answer then depends on replication offsets.
+	// replicates is set if any node is a replica at some time. showsOffsets is set if, in addition, some answer depends on replication offsets.
 	replicates, showsOffsets bool
-	questions                map[question]bool // the commands with such answers
+	questions                map[question]bool // the commands whose answers depend on those offsets
 
 	sections          []scenario.Section
 	commands, packets int
@@ -39,12 +39,14 @@ type builder struct {
 	expires           bool // a command has set a time to live
 
 	bySource    map[source]*connection
-	connections []*connection // those with a state
-	// unsettled holds the hosts whose topology has changed since the case last waited, and whether it must wait for their group to agree.
+	connections []*connection // the connections that have state, such as a subscription
+	// unsettled has a key for each host whose topology has changed since the case last waited. The value says whether the case must also wait for all
+	// nodes of the host's group to agree.
 	unsettled map[*host]bool
-	// diverged is set once nodes may disagree for good, so that nothing can be waited for.
+	// diverged is set once the nodes may disagree permanently, as after CLUSTER FORGET or DELSLOTS. The case can then no longer wait for them to agree.
 	diverged bool
-	// unreplicated holds the connection of the last write on each master that its replicas may not have yet.
+	// unreplicated has, for each master with a write that its replicas may not have yet, the connection of the last such write. WAIT must be sent on that
+	// connection.
 	unreplicated map[*host]string
 }
 
@@ -77,7 +79,7 @@ func buildCase(s *session.Session) (*Result, error) {
 	b.section("the commands")
 	b.Hints, b.done = 0, 0 // prose after the last command explains nothing, and the set-up is no change
 
-	var open, unused []session.Mention // since the last command, and before it
+	var open, unused []session.Mention // the mentions since the last command, and the earlier ones that led to no step
 	isDone := func(m session.Mention) bool { return b.done&m.Hint != 0 }
 	listings := b.Listings
 	for i, a := range b.Actions {
@@ -96,7 +98,7 @@ func buildCase(s *session.Session) (*Result, error) {
 		if a.Event == nil {
 			unused, open, b.done = append(unused, slices.DeleteFunc(open, isDone)...), nil, 0
 		}
-		b.Actions[i] = nil // a long input would be in memory twice
+		b.Actions[i] = nil // otherwise a long input would be in memory twice, as actions and as steps
 	}
 	if i := slices.IndexFunc(listings, func(l *session.Listing) bool { return l.Source == session.Shown }); i >= 0 {
 		b.Note(listings[i].Where, "this listing answers no command, so record cannot check it; put \"HOST:PORT> cluster nodes\" before it")
@@ -130,7 +132,8 @@ func (b *builder) step(actor string, words ...any) *scenario.Step {
 	return &sec.Steps[len(sec.Steps)-1]
 }
 
-// wait adds a wait. Without a condition, record takes the answer that is stable for a second.
+// wait adds a step that repeats query on a host until the answer is condition. Without a condition, slotdiff record fills in the answer that stays the
+// same for a second.
 func (b *builder) wait(h *host, query string, condition ...string) {
 	s := b.step("wait", h.name, "within=15s")
 	s.Input, s.Expect = []string{query}, condition
@@ -187,7 +190,7 @@ func (b *builder) setUp() {
 // meet assigns the slots and introduces the nodes of each group to each other.
 func (b *builder) meet(setEpochs bool) {
 	for i, h := range b.hosts {
-		if len(b.hosts) > 1 && setEpochs { // or random ids would decide the collisions
+		if len(b.hosts) > 1 && setEpochs { // otherwise random node IDs would decide the epoch collisions
 			b.step(h.name, "CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1))
 		}
 		if !h.slots.Empty() {
@@ -204,14 +207,16 @@ func (b *builder) meet(setEpochs bool) {
 		for _, member := range b.group(h) {
 			covered = covered.Union(&member.slots)
 		}
-		// cluster_state shows that a node is known only if the coverage is complete with its slots, and is demanded.
+		// Waiting for cluster_state:ok proves that the others know this master only if they need its slots for full coverage, and full coverage is
+		// required. Otherwise the case must also wait for the nodes to agree.
 		gaps := covered.Len() < slot.Count || strings.EqualFold(h.directive("cluster-require-full-coverage"), "no")
 		b.unsettled[h] = h.master == nil && (h.slots.Empty() || gaps)
 	}
 	b.settle()
 }
 
-// settle waits for topology changes to take effect. In the original session they did so while somebody typed the next command.
+// settle adds waits for the pending topology changes to take effect. The original session needed none, because the changes spread while its author typed
+// the next command.
 func (b *builder) settle() {
 	if len(b.unsettled) == 0 {
 		return
@@ -259,7 +264,7 @@ func (b *builder) settleGroup(group []*host) {
 		}
 	}
 	if agree && len(running) > 1 && !b.Standalone {
-		b.awaitFailure() // or what they agree on would change during the wait
+		b.awaitFailure() // otherwise the member list would change during the wait
 		b.step("agree", append(names, "within=15s")...).Input = []string{"snapshot members"}
 		b.slowSteps++
 	}

@@ -56,7 +56,8 @@ func (b *builder) trackExports(a *session.Action, h *host) {
 	}
 }
 
-// replayLight writes the steps of a light packet. It names no sender, so a new link first carries a PING.
+// replayLight writes the steps of a packet with Valkey's light header. That header names no sender, so a puppet that has no link to the node yet first
+// sends a PING.
 func (r *replayer) replayLight(e *traffic.Event) {
 	if e.Sender.IsZero() {
 		r.Note(eventPlace(e), "a light packet was left out, because no other packet of its link names the sender")
