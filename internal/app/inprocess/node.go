@@ -37,7 +37,8 @@ const Start = 1_700_000_000_000
 // upAfter is how many milliseconds a new master waits before it serves; see the delays in node/cluster.
 const upAfter = 6000
 
-// New starts a node and advances its clock until it is up, if its cluster can be.
+// New starts a node, and advances its clock past the delay after which a master starts to serve. The cluster may still be down then, for example if a slot
+// is unassigned.
 func New(o Options) (*Node, error) {
 	saved, err := nodesconf.Parse([]byte(o.Conf))
 	if err != nil {

@@ -30,7 +30,7 @@ type Plan struct {
 	Epochs       [Others]uint8 // config epochs
 }
 
-// Open is a slot of the [Palette] that is migrating to or importing from another node.
+// Open is a slot that is being migrated or imported. Slot selects a group of the [Palette], and With selects the other node.
 type Open struct{ Slot, With uint8 }
 
 // owner returns the owner of range i: 0 is the node itself, then the others. One range in eight is unassigned.
@@ -60,7 +60,7 @@ func (p *Plan) SlotOwners() *[slot.Count]int {
 	return out
 }
 
-// NodeID is the id of the node itself, 0, or of one of the others.
+// NodeID returns the ID of node i: 0 is the node itself, and 1 to [Others] are the other nodes.
 func NodeID(i int) string { return strings.Repeat(string("a123"[i]), 40) }
 
 // Directives returns the plan's lines of redis.conf. The node timeout is so long that no node is suspected.
@@ -111,7 +111,7 @@ func (p *Plan) Conf() string {
 	return b.String()
 }
 
-// shard is the node whose id names the shard of node i.
+// shard returns the index of the node whose ID is used as the shard ID of node i: a replica's master, or else the node itself.
 func (p *Plan) shard(i int) int {
 	if i == 0 && p.Replica {
 		return 1
@@ -133,7 +133,7 @@ func (p *Plan) writeOpen(b *strings.Builder, owners *[slot.Count]int) {
 // Groups is how many slots the keys of a plan are in.
 const Groups = 12
 
-// Group is the keys of one slot: those with a hash tag.
+// Group is a set of keys that share the hash tag Tag, and so are all in Slot.
 type Group struct {
 	Tag  string
 	Slot uint16
