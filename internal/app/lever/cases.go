@@ -17,7 +17,8 @@ import (
 	"github.com/slotdiff/slotdiff/node/server"
 )
 
-// attempts is how often a case runs at most while its answers differ. Some answers depend on time.
+// attempts is how many times a case is run at most while its answers differ with and without the cache. Some answers depend on time, so one difference
+// proves nothing.
 const attempts = 3
 
 // CompareCases runs cases against their recordings on the bundled node, with and without the route cache.

@@ -6,7 +6,7 @@ import "golang.org/x/sys/unix"
 func processorTime() int64 {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t); err != nil {
-		panic("lever: " + err.Error()) // every Linux has it
+		panic("lever: " + err.Error()) // every Linux has this clock
 	}
 	return t.Nano()
 }

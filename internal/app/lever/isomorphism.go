@@ -1,5 +1,5 @@
-// Package lever measures the bundled node's route cache, which is lever LEV-007-01 of the contract: whether it changes any decision, and
-// whether it is faster. It writes the reports that the contract asks for.
+// Package lever measures the bundled node's route cache: whether the cache changes any routing decision, and whether it makes the node faster. The
+// project's contract calls such an optimization a lever, and this one LEV-007-01. The package writes the reports that the contract asks for.
 //
 // Whether the cache is on by default is decided in node/server.
 package lever
@@ -28,18 +28,18 @@ type Decisions struct {
 	Compared   int    `json:"compared"`
 	Remembered int    `json:"remembered"` // cache hits among Compared
 	Served     int    `json:"served"`     // decisions to run the command locally
-	// Digest is that of all decisions in their order: equal for equal code, seed and number.
+	// Digest is the SHA-256 of all decisions in order. It is the same for the same code, seed and count.
 	Digest string `json:"digest"`
 }
 
-// Sizes of a history.
+// A history has eventsOfHistory events, and decisionsOfEvent routing decisions are compared after each.
 const (
 	eventsOfHistory  = 60
 	decisionsOfEvent = 400
 )
 
-// Compare applies random events to two nodes, one of them with the route cache, and compares their routing decisions after each, until it
-// has compared count. The error names the first difference.
+// Compare applies the same random events to two nodes, one of them with the route cache. After each event it compares their routing decisions, until at
+// least count decisions have been compared. The error names the first difference.
 func Compare(ctx context.Context, seed uint64, count int) (*Decisions, error) {
 	d := &Decisions{Seed: seed}
 	sum := sha256.New()
@@ -86,7 +86,7 @@ func newHistory(seed, number uint64) (*history, error) {
 	src := rand.NewPCG(seed, number)
 	var p inprocess.Plan
 	fuzz.New().RandSource(source{src}).Fuzz(&p)
-	p.FullCoverage = p.FullCoverage && number%8 == 0 // else few of the clusters would be up
+	p.FullCoverage = p.FullCoverage && number%8 == 0 // otherwise most clusters would be down, for an unassigned slot
 	h := &history{Rand: rand.New(src)}
 	for _, n := range []**inprocess.Node{&h.with, &h.without} {
 		var err error
@@ -119,7 +119,7 @@ func (h *history) event() string {
 				n.Settle()
 			}
 		})
-		text, _ := p.MarshalText() // the packet is ours
+		text, _ := p.MarshalText() // the packet was built here, so it is valid
 		return string(text)
 	default:
 		ms := int64(100 + h.IntN(3000))

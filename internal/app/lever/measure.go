@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command"
 )
 
-// Variant is the node with the lever or without it. It is the value of the label [Label] in profiles.
+// Variant says whether the node runs with the route cache or without it. It is the value of the label [Label] in CPU profiles.
 type Variant string
 
 // The variants.
@@ -37,7 +37,7 @@ type Speed struct {
 	High  float64 `json:"high"`
 }
 
-// workloads include some that the cache does not help, to show what it costs them.
+// workloads include some that the cache does not speed up, to show its overhead for them.
 var workloads = []struct{ name, command, format string }{ // format takes the number of the key
 	{"read", "GET k", "GET k%d"},
 	{"write", "SET k value", "SET k%d value"},
@@ -52,7 +52,7 @@ bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb 127.0.0.1:7001@17001,,tls-port=0 master
 vars currentEpoch 2 lastVoteEpoch 0
 `
 
-// batch is how many commands are timed at once, over as many keys.
+// batch is how many commands are timed in one measurement. Each has different keys.
 const batch = 4000
 
 // bench is an engine with the commands of all workloads.
@@ -97,7 +97,7 @@ func (b *bench) run(workload int) {
 	}
 }
 
-// Measure times every workload with the lever and without it, in turns.
+// Measure times every workload with and without the route cache. It alternates between the two, for n rounds.
 func Measure(ctx context.Context, n int) ([]Speed, error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

@@ -39,11 +39,11 @@ type Function struct {
 }
 
 const (
-	routing  = "command.(*Engine).route" // whose share is [Profile].Routing
-	shown    = 25                        // functions of a profile
-	window   = 256                       // commands in flight
-	turn     = 50                        // windows before it is the other node's turn
-	distinct = 8                         // different windows
+	routing  = "command.(*Engine).route" // the function whose share is [Profile].Routing
+	shown    = 25                        // the number of functions that a Profile lists
+	window   = 256                       // the number of commands in one pipelined batch
+	turn     = 50                        // the number of batches that one node gets before it is the other's turn
+	distinct = 8                         // the number of different batches
 )
 
 // ProfileNodes profiles a node with the cache and one without it, which take turns in this process.
@@ -103,7 +103,7 @@ func startNode(ctx context.Context, v Variant) (c *embedded.Cluster, err error) 
 	return c, err
 }
 
-// pipelines are windows of reads and writes, half of each.
+// pipelines returns the batches of commands in RESP. Half of each batch are SETs, and half are GETs.
 func pipelines() (out [distinct][]byte) {
 	for i := range out {
 		for j := range window / 2 {
@@ -115,7 +115,7 @@ func pipelines() (out [distinct][]byte) {
 	return out
 }
 
-// answers is how long the replies to a window are.
+// answers is the total length in bytes of the replies to one batch.
 const answers = window / 2 * (len("+OK\r\n") + len("$5\r\nvalue\r\n"))
 
 func exchange(c net.Conn, in []byte) error {

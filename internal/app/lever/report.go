@@ -29,8 +29,8 @@ type Results struct {
 // Cases is the result of [CompareCases].
 type Cases struct {
 	Ran       int
-	Different []string // whose answers differ
-	Digest    string   // of the digests of all answers
+	Different []string // the names of the cases whose answers differ with and without the cache
+	Digest    string   // the SHA-256 over the digest of each case's answers without the cache
 }
 
 // Worth reports whether the cache makes something faster and nothing slower, with 95 % confidence.
@@ -45,7 +45,8 @@ func (r *Results) Worth() bool {
 	return faster
 }
 
-// Same reports whether the lever changes no decision and no answer.
+// Same reports whether the route cache changes no answer in the cases. It need not check the routing decisions, because [Compare] returns an error if one
+// differs.
 func (r *Results) Same() bool { return len(r.Cases.Different) == 0 }
 
 // profileFile is baseline_profile.json and post_profile.json.
@@ -72,7 +73,7 @@ type speedEntry struct {
 	Workload string  `json:"workload"`
 	Commands string  `json:"commands"`
 	NS       float64 `json:"processor_ns"`
-	// Ratio compares with the node without the cache, measured in turns. Interval is its 95 % confidence interval.
+	// Ratio is the time with the cache divided by the time without it, measured in turns. Interval is the ratio's 95 % confidence interval.
 	Ratio    float64     `json:"ratio,omitempty"`
 	Interval *[2]float64 `json:"ratio_95,omitempty"`
 }
