@@ -17,7 +17,7 @@ import (
 // Base is a commit that a work tree is compared with.
 type Base struct {
 	Root, Commit string
-	// env lets git find the commit, if that is in another clone.
+	// env has the environment variables with which git finds the commit, if the commit is in another clone.
 	env []string
 }
 
@@ -40,7 +40,7 @@ func Resolve(ctx context.Context, dir, revision string) (*Base, error) {
 	return &Base{Root: root, Commit: strings.TrimSpace(string(out))}, nil
 }
 
-// IsUnchanged reports whether the work tree is known to be that of the commit.
+// IsUnchanged reports whether the work tree is known to have no changes against the commit.
 func (b *Base) IsUnchanged(ctx context.Context) bool {
 	changes, err := b.changedFiles(ctx)
 	return err == nil && len(changes) == 0
@@ -49,7 +49,8 @@ func (b *Base) IsUnchanged(ctx context.Context) bool {
 // comparison is the state of [Base.Changes].
 type comparison struct {
 	evidence.Changes
-	// aims also has the statements beside deleted code. They lead the swarm there, but prove nothing about that code.
+	// aims has the changed lines, and also the statements next to deleted code. Breakpoints on those statements guide the swarm to the deletion, but a hit
+	// proves nothing about the deleted code, so Changes does not count them.
 	aims  evidence.Changes
 	root  string
 	files map[string]*File // by their paths below root
@@ -90,7 +91,7 @@ func (c *comparison) add(ctx context.Context, b *Base, dir string, changes []cha
 		file, f := filepath.Join(c.root, name), c.files[name]
 		if ch.submodule {
 			sub := &Base{Root: file, Commit: ch.commit}
-			_, absent := os.Stat(filepath.Join(file, ".git")) // git would answer for the outer repository
+			_, absent := os.Stat(filepath.Join(file, ".git")) // without .git, git would use the outer repository
 			if inner, err := sub.changedFiles(ctx); absent != nil || err != nil {
 				c.Uncompared = append(c.Uncompared, name)
 			} else if err := c.add(ctx, sub, name, inner); err != nil {
@@ -157,10 +158,10 @@ func (b *Base) names(ctx context.Context, args ...string) ([]string, error) {
 type change struct {
 	name, old string // old is empty for a new file
 	submodule bool
-	commit    string // the earlier one of a submodule; empty for a new one
+	commit    string // for a submodule, its commit in the base; empty for a new submodule
 }
 
-// changedFiles returns the changes by name, without files that were only moved. Without a commit, all files are new.
+// changedFiles returns the changes, sorted by name, without files that were only moved. If b has no commit, all files count as new.
 func (b *Base) changedFiles(ctx context.Context) (changes []change, err error) {
 	const submoduleMode = "160000"
 	list := []string{"ls-files", "-z", "--others", "--exclude-standard"}

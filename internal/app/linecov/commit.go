@@ -51,8 +51,8 @@ func (b *Base) FilesMatching(ctx context.Context, pattern string) (texts [][]byt
 	return texts, nil
 }
 
-// BelongsTo reports whether the commit is of the project that is checked out in dir. A shallow clone may lack the commit, and still name it
-// as a parent or have the same origin.
+// BelongsTo reports whether the commit belongs to the project that is checked out in dir. A shallow clone may lack the commit, so it is enough if the
+// clone's HEAD has the commit as a parent, or if both clones have the same origin.
 func (b *Base) BelongsTo(ctx context.Context, dir string) bool {
 	if _, err := Resolve(ctx, dir, b.Commit); err == nil {
 		return true
@@ -66,7 +66,8 @@ func (b *Base) BelongsTo(ctx context.Context, dir string) bool {
 	return strings.Contains(string(head), "\nparent "+b.Commit+"\n") || ours != "" && ours == origin(b.Root)
 }
 
-// In returns the commit as the base of the work tree that dir is in. That may be a shallow clone which lacks the commit.
+// In returns a Base that compares the work tree that dir is in with the same commit. That work tree may be a shallow clone which lacks the commit, so git
+// is given the objects of b's repository too.
 func (b *Base) In(ctx context.Context, dir string) (*Base, error) {
 	out, err := output(ctx, b.Root, "git", "rev-parse", "--git-path", "objects")
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/counters"
 )
 
-// Gcov reads the .gcda files of a store.
+// Gcov reads the .gcda files in Dir, which have the counters of a program that was built with --coverage.
 type Gcov struct {
 	Dir string
 	// Notes is the directory of the .gcno files. If it is empty, they are where the compiler wrote them.

@@ -1,6 +1,6 @@
-// Package linecov turns coverage counters into counts by line, with the toolchains' own programs. It writes them as an lcov file, and finds
-// the changed lines that did not run. In a build without counters, it gives those lines breakpoints by the program's line table. Collecting the
-// counters and the hits is left to internal/base/counters and internal/base/breakpoints.
+// Package linecov turns coverage counters into counts by line, with the toolchains' own programs. It writes them as an lcov file, and finds the changed
+// lines that did not run. For a build without counters, it looks up the changed lines in the program's DWARF line table, and puts breakpoints on them.
+// Collecting the counters and the hits is left to internal/base/counters and internal/base/breakpoints.
 package linecov
 
 import (
@@ -25,7 +25,7 @@ type Profile map[string]*File
 // File is the coverage of one source file.
 type File struct {
 	Functions map[string]*Function
-	// Lines are those that have code, by number.
+	// Lines has the lines with code, by line number.
 	Lines map[int]*Line
 }
 
@@ -49,7 +49,7 @@ func (p Profile) file(path string) *File {
 	return p[path]
 }
 
-// addFunction and addLine add up, because headers and generic functions are compiled more than once.
+// addFunction and addLine add to any earlier count, because headers and generic functions are compiled more than once.
 func (f *File) addFunction(name string, line int, calls int64) {
 	if f.Functions[name] == nil {
 		f.Functions[name] = &Function{Line: line}
@@ -68,12 +68,12 @@ func (f *File) addLine(number int, function string, count int64) *Line {
 // Numbers returns the numbers of the lines in ascending order.
 func (f *File) Numbers() []int { return slices.Sorted(maps.Keys(f.Lines)) }
 
-// Read writes the counters of a store, and reads them back by line.
+// Read flushes the counters of a store to disk, and returns them as counts by line, with the programs that they came from.
 func Read(ctx context.Context, store *counters.Store) (Profile, []counters.Program, error) {
 	return read(ctx, store, Gcov{Dir: store.Dir()})
 }
 
-// Check fails where [Read] would, but takes less time.
+// Check returns the error that [Read] would, but is faster, because it gives gcov only one file.
 func Check(ctx context.Context, store *counters.Store) error {
 	_, _, err := read(ctx, store, Gcov{Dir: store.Dir(), sample: true})
 	return err

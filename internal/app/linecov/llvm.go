@@ -21,7 +21,7 @@ func readLLVM(ctx context.Context, p Profile, dir string, programs []string) err
 		return err
 	}
 	merged := filepath.Join(dir, "merged.profdata")
-	merge := []string{"merge", "--failure-mode=all", "-o", merged} // it skips the file of a process that was killed while it wrote
+	merge := []string{"merge", "--failure-mode=all", "-o", merged} // skips the file of a process that was killed while writing it
 	if _, err := output(ctx, "", llvmTool(ctx, "LLVM_PROFDATA", "llvm-profdata"), append(merge, raw...)...); err != nil {
 		return fmt.Errorf(hint, err)
 	}
@@ -48,7 +48,8 @@ func llvmTool(ctx context.Context, variable, name string) string {
 	return tool(variable, name)
 }
 
-// addLcov adds the output of llvm-cov. It says only where functions begin, so a line belongs to the last one that began before it.
+// addLcov adds the lcov output of llvm-cov to p. That format says only where functions begin, so a line is assigned to the last function that begins on or
+// before it.
 func (p Profile) addLcov(text string) {
 	var f *File
 	var starts map[int]string
@@ -74,7 +75,7 @@ func (p Profile) addLcov(text string) {
 	}
 }
 
-// count parses a count. One that is out of range comes from a subtraction that went below zero, and is zero.
+// count parses an execution count. A count that is out of range comes from an unsigned subtraction that went below zero, and is taken as zero.
 func count(text string) int64 {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// source is a file with its text. It finds the counter that stands for a change by indentation, which all the languages have in common.
+// source is a file's coverage together with its text. A changed line may have no counter of its own, so a nearby line of the same block stands in for it.
+// Blocks are recognized by indentation, which works for all the supported languages.
 type source struct {
 	*File
 	text []string // by line number
@@ -16,28 +17,30 @@ type source struct {
 
 var (
 	hunk = lazyre.New(`(?m)^@@ -\S+ \+(\d+)(?:,(\d+))? @@.*\n((?:-.*\n)*)`)
-	// noCode matches a line of brackets and comments, and opensBlock one whose counter says nothing about the lines below it.
+	// noCode matches a line that has only brackets and comments. opensBlock matches a line that ends in a brace or a colon, such as "if (x) {". The
+	// counter of such a line does not show whether the lines below it ran.
 	noCode     = lazyre.New(`^(?:[\s{}()\[\];,]|/\*.*?\*/)*(?:$|//|/\*(?:[^*]|\*+[^*/])*\**$)|^\s*\*+(?:\s|/|$)`)
 	opensBlock = lazyre.New(`[{}:]\s*(?:$|//|/\*)`)
 )
 
 // edits are the changes to one file, as line numbers in ascending order.
 type edits struct {
-	// counted has the lines with counters that stand for the new code, and uncounted the first line of each hunk for which there is none.
+	// counted has the lines whose counters show whether the new code ran. uncounted has the first line of each hunk for which no such line was found.
 	counted, uncounted []int
-	// deleted has the first line of each hunk that removes more code than it adds. No counter can say whether an input would have met that code.
+	// deleted has the first line of each hunk that removes more code than it adds. No counter can show whether an input would have reached the removed
+	// code.
 	deleted []int
 	// besideDeleted has the nearest statement of each hunk that only removes code.
 	besideDeleted []int
 }
 
-// changedLines reads a diff without context.
+// changedLines returns the edits in a diff of this file. The diff must have no context lines (--unified=0).
 func (s source) changedLines(diff string) (e edits) {
 	for _, m := range hunk.FindAllStringSubmatch(diff, -1) {
 		first, _ := strconv.Atoi(m[1]) // it is all digits
 		length, err := strconv.Atoi(m[2])
 		if err != nil {
-			length = 1 // git leaves that out
+			length = 1 // git omits a length of 1
 		} else if length == 0 {
 			first++ // git names the line before a deletion
 		}
@@ -80,8 +83,9 @@ func ascending(lines []int) []int {
 	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(lines))), func(n int) bool { return n == 0 })
 }
 
-// inPlaceOf returns the line whose counter stands for code just before line at: the next statement of its block, else the previous one, else
-// the statement that it continues. Outside of functions it returns zero.
+// inPlaceOf returns the line whose counter stands in for code that has no counter, and that is just before line at with the indentation depth. That line
+// is the next statement of the same block, or else the previous one, or else the start of the statement that the code continues. inPlaceOf returns zero if
+// there is none, as for code outside a function.
 func (s source) inPlaceOf(at, depth int) int {
 	for n := at; depth > 0 && n < len(s.text) && !s.begins(n); n++ {
 		if text := strings.TrimSpace(s.text[n]); text != "" && !strings.HasPrefix(text, "//") && indent(s.text[n]) < depth {
