@@ -40,8 +40,8 @@ type Figures struct {
 	Memory  *memoryFigures  `json:"memory,omitempty"`
 }
 
-// comparison is one command at one pipeline depth. Ratio (of throughput), P99 and CPU (time per command) are the medians of the
-// rounds' ratios, target to oracle.
+// comparison is the result for one command at one pipeline depth. Ratio (throughput), P99 (latency) and CPU (time per command) are each the median, over
+// the rounds, of the target's value divided by the reference's.
 type comparison struct {
 	Command  string     `json:"command"`
 	Pipeline int        `json:"pipeline"`
@@ -88,7 +88,7 @@ func (b Options) Run(ctx context.Context, reference, target oracle.Driver) (f *F
 		if !d.Capabilities().Has(oracle.CapFresh) {
 			return nil, fmt.Errorf("%s is already running and would lose its data; name a server that slotdiff can start", d.Identity())
 		}
-		// The slow log is on by default, although slotdiff's other runs turn it off.
+		// Set the slow log to Redis's default, as a real server has it. slotdiff's other runs turn it off.
 		nodes[i], err = d.Start(ctx, oracle.NodeSpec{Name: "bench", Directives: [][2]string{{"slowlog-log-slower-than", "10000"}}})
 		if err != nil {
 			return nil, err
