@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 )
 
-// VariesError lists the steps whose answers differ between runs, each with what would help.
+// VariesError lists the steps whose answers differ between runs, each with advice on how to make it stable.
 type VariesError struct {
 	path    string
 	varying []variation
@@ -89,7 +89,7 @@ func (v *variation) writeAdvice(b *strings.Builder) {
 	}
 }
 
-// query is a command or snapshot in the form that wait takes.
+// query is a step that is a command or a snapshot, in the form in which a "wait" step would repeat it.
 type query struct {
 	node, conn, text string // conn is NODE or NODE/CONN; node is empty if the step is no query
 	repeatable       bool   // it changes nothing

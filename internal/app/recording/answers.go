@@ -14,7 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 )
 
-// SaveAnswers records the answers of a server other than the one that the cases come from into the set in dir.
+// SaveAnswers records the answers of a server into the set of answers in dir. It is for servers other than the one from which the cases' own expected
+// blocks were recorded.
 func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir string) error {
 	id := j.Redis.Identity()
 	set, err := witness.Load(dir, id.Short())
@@ -27,7 +28,7 @@ func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir strin
 	}
 	set.Lacks = (server.Lacks & feature.Commands).String()
 	files := slices.DeleteFunc(scenario.Files(cases), func(c *scenario.Case) bool {
-		return c.Header.Reference != "" || c.Header.OwnAnswers // their own blocks are all that counts
+		return c.Header.Reference != "" || c.Header.OwnAnswers // these cases are always compared with their own expected blocks
 	})
 	files = j.withOldSetUps(set, files)
 	err = j.record(ctx, set, files)
@@ -46,7 +47,8 @@ func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir strin
 	return nil
 }
 
-// withOldSetUps adds each case that the set also has without its "conf: native", so that those answers stay the same server's.
+// withOldSetUps adds a second copy of each case with "conf: native", without that header, if the set already has answers for such a copy. Both forms of
+// the case are then recorded again, so that all answers in the set come from the same server.
 func (j *Job) withOldSetUps(set *witness.Set, files []*scenario.Case) []*scenario.Case {
 	for _, c := range files {
 		if c.Header.NativeConf && !j.KeepOldSetUps && set.Has(c.AsWritten()) {
@@ -56,8 +58,8 @@ func (j *Job) withOldSetUps(set *witness.Set, files []*scenario.Case) []*scenari
 	return files
 }
 
-// record runs the cases on two instances. If those disagree in a row that the server has added, the sheet is recorded again with only the types of
-// that row's replies, so that the later rows are kept.
+// record runs the cases on two instances of the server. If they disagree in a sheet's row that was added from the server's own command table, the sheet is
+// recorded again, and that row keeps only the types of its replies. Otherwise the recording would end there, and lose the later rows.
 func (j *Job) record(ctx context.Context, set *witness.Set, files []*scenario.Case) error {
 	for len(files) > 0 {
 		marked := make([]*scenario.Case, len(files))
@@ -80,7 +82,8 @@ func (j *Job) record(ctx context.Context, set *witness.Set, files []*scenario.Ca
 	return nil
 }
 
-// keepOnlyTypes gives the step with a number the trait [matrix.Varies], if it is an added row of a command that lacks it, and reports whether it did.
+// keepOnlyTypes marks a row with [matrix.Varies], so that only the types of its replies are compared, and reports whether it did. number counts the steps
+// from 1. The step must be an added row that is sent and is not marked yet.
 func keepOnlyTypes(c *scenario.Case, number int) bool {
 	steps := c.StepList()
 	if number < 1 || number > len(steps) || !steps[number-1].Added || steps[number-1].Input == nil {
@@ -95,8 +98,8 @@ func keepOnlyTypes(c *scenario.Case, number int) bool {
 	return true
 }
 
-// verify runs the server against its new answers, as a target would be. Two runs have already agreed. A wait that ran out during the
-// recording now ends at once, so later steps can come out differently.
+// verify runs the server as a target against the answers just recorded, and cuts each recording off where a run differs. It runs each case Times-2 times,
+// because record has already run it twice. A wait that timed out during the recording now ends at once, so later steps may get other answers.
 func (j *Job) verify(ctx context.Context, set *witness.Set, files []*scenario.Case) error {
 	var laid []*scenario.Case
 	for _, c := range files {

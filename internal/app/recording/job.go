@@ -27,7 +27,8 @@ type Job struct {
 	Parallel int
 	// DryRun changes no file.
 	DryRun bool
-	// KeepOldSetUps makes SaveAnswers keep the answers that a case with "conf: native" has given without that key.
+	// KeepOldSetUps stops SaveAnswers from recording again the answers that a case with "conf: native" has given without that header. The set keeps those
+	// answers as they are.
 	KeepOldSetUps bool
 	// Out receives the diffs and the totals.
 	Out io.Writer
@@ -42,8 +43,8 @@ func (j *Job) parallel() int {
 	return j.Parallel
 }
 
-// Rewrite records the cases into their files. An error in one case does not stop the others. It ends by comparing each case that was
-// made from a report with that report; a case with another cluster than the report's is recorded, and is an error.
+// Rewrite records the cases into their files. An error in one case does not stop the others. At the end, each case that was imported from a bug report is
+// compared with the report's answers. If they show that the case's cluster is not the report's, the case is still recorded, but Rewrite returns an error.
 func (j *Job) Rewrite(ctx context.Context, cases []*scenario.Case) error {
 	var (
 		mu                 sync.Mutex // guards the counts and Out

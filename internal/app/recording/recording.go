@@ -1,5 +1,5 @@
-// Package recording records a case from several runs on Redis. It finds the answers that vary between runs and works out what would make
-// them stable. A single run is [runner.Record]; files are left to the caller.
+// Package recording records a case from several runs on Redis. It finds the answers that vary between runs and works out what would make them stable. A
+// single run is [runner.Record]. [Record] works on the text of one case, and a [Job] records many and writes their files.
 package recording
 
 import (
@@ -22,7 +22,7 @@ type Options struct {
 	Seed  uint64
 	// Times is how many runs must agree. A case whose first run changes nothing is not repeated.
 	Times int
-	// Mask writes placeholders for what varies. The condition of a wait is never masked.
+	// Mask replaces the parts of an answer that vary with placeholders. The condition of a wait is never masked.
 	Mask bool
 }
 
@@ -76,8 +76,8 @@ func (opt Options) config() runner.Config {
 	return runner.Config{Oracle: opt.Redis, Seed: opt.Seed, Mode: "strict", SkipEnd: true}
 }
 
-// compare repeats the recorded case c and returns the steps that were not always answered as recorded. Some steps start a little late,
-// which shows those that depend on timing.
+// compare repeats the recorded case c, and returns the steps that were not always answered as recorded. written is the case as the user wrote it. Some
+// steps are started a little late, which exposes the answers that depend on timing.
 func (opt Options) compare(ctx context.Context, c, written *scenario.Case) ([]variation, error) {
 	recorded, original := c.StepList(), written.StepList()
 	cfg := opt.config()
