@@ -1,5 +1,5 @@
-// Package rediscov measures which parts of Redis's cluster code run. It builds Redis with gcov, and sums the counts by file and by anchor of
-// the contract. Running the server is left to the caller.
+// Package rediscov measures which parts of Redis's cluster code run. It builds Redis with gcov, and sums the counts by file and by anchor. An anchor is a
+// place in Redis's source from which the project's contract takes a behavior. Running the server is left to the caller.
 package rediscov
 
 import (
@@ -23,7 +23,7 @@ import (
 // Redis is the version that is measured, the one that the cases were recorded from.
 var Redis = provision.Want{Product: "redis", Version: "8.6.3"}
 
-// clusterFiles make up the total.
+// clusterFiles are the source files whose coverage makes up the report's total.
 var clusterFiles = []string{"cluster.c", "cluster_legacy.c", "cluster_asm.c", "cluster_slot_stats.c"}
 
 // measuredFiles are the cluster files and the others that anchors point into.
@@ -127,7 +127,7 @@ func (d Dir) dataFiles(ctx context.Context) (string, error) {
 		return data, err
 	}
 	data = filepath.Join(string(d), "gcda")
-	if err := os.RemoveAll(data); err != nil { // libgcov would add to them
+	if err := os.RemoveAll(data); err != nil { // libgcov would add to the old counts
 		return "", err
 	}
 	export := exec.CommandContext(ctx, d.Server())

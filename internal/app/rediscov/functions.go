@@ -1,7 +1,7 @@
 package rediscov
 
-// anchorFunctions are the functions behind each anchor. The contract's line numbers are those of a commit near 8.6, so they do not
-// select the same code in the release. A30 is not about Redis.
+// anchorFunctions has the names of the functions that each anchor of the contract points to. The contract gives line numbers, but they refer to a commit
+// near 8.6, and select other code in the release. The anchor A30 is missing because it is not about Redis.
 var anchorFunctions = map[string][]string{
 	"A01": {"clusterCommand"},
 	"A02": {"extractSlotFromKeysResult"},

@@ -18,9 +18,9 @@ type Report struct {
 	// Files are the cluster files without the module API, and Total is their sum.
 	Files []Part `json:"files"`
 	Total Part   `json:"total"`
-	// ModuleAPI is all that Total leaves out of the cluster files.
+	// ModuleAPI is the coverage of the module API's functions in the cluster files. Nothing else in those files is left out of Total.
 	ModuleAPI Part `json:"module_api"`
-	// Anchors count the functions that each anchor names, in full.
+	// Anchors has one part for each anchor, which counts all lines of the functions that the anchor points to.
 	Anchors []Part `json:"anchors"`
 	// Functions are those of the cluster files and of the anchors.
 	Functions []Function `json:"functions"`

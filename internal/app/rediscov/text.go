@@ -51,7 +51,7 @@ func percent(s contract.Share) string {
 	return fmt.Sprintf("%d/%d %5.1f %%", s.Covered, s.Of, float64(1000*s.Covered/s.Of)/10)
 }
 
-// gaps is a line about what did not run of the function, or "" if everything did.
+// gaps returns a line that says which lines and branches of the function did not run, or "" if all did.
 func (fn *Function) gaps() string {
 	var parts []string
 	switch {
