@@ -25,16 +25,16 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
-// Tests are the regression tests of one run. The zero value has none, and can take none.
+// Tests are the regression tests of one run. The zero value has none, and cannot accept any, because it lacks Find.
 type Tests struct {
 	// Find is [replay.FindSaved] with the user's flags.
 	Find func(file string) (*replay.Saved, error)
-	// RunFuzzer runs a file in its fuzzer, on the user's servers and with some more flags, and leaves no output. With alone, a file that
-	// needs no reference gets none. collect, if not nil, gets the summary while the campaign's files still exist.
+	// RunFuzzer runs a file in its fuzzer, on the user's servers and with the flags in more, and leaves no output. If alone is set, a file that needs no
+	// reference runs without one. collect, if not nil, gets the summary while the campaign's files still exist.
 	RunFuzzer func(s *replay.Saved, alone bool, collect func(*campaign.Summary) error, more ...string) error
 
 	list []*replay.Saved
-	// unreadable names the records that cannot be read.
+	// unreadable joins the errors of the bugs' records that cannot be read.
 	unreadable error
 }
 
@@ -46,8 +46,8 @@ func (r *Tests) Names() (names []string) {
 	return names
 }
 
-// Take keeps the arguments that name tests, and returns the others.
-// The folder of a bug or a finding stands for its reproducer, and a collection for those of its fixed bugs.
+// Take adds the arguments that name tests to r, and returns the others, which are patterns of cases. The folder of a bug or a finding stands for its
+// reproducer, and a collection of bugs stands for the reproducers of its fixed bugs. Only the first shard keeps the tests.
 func (r *Tests) Take(args []string, shard campaign.Shard, named servers.Flags, out string) (patterns []string, _ error) {
 	for _, arg := range args {
 		files, err := r.filesOf(arg, out)
@@ -114,7 +114,7 @@ func (r *Tests) Run(ctx context.Context, suite *gate.Suite) (all []swarm.Part, p
 	return all, errors.Join(problems, r.unreadable)
 }
 
-// runBug fails if the target has a bug, whatever the reference does.
+// runBug replays a stored bug as a test. The test fails if the target has the bug, whatever the reference does.
 func (r *Tests) runBug(ctx context.Context, suite *gate.Suite, s *replay.Saved) (_ []swarm.Part, err error) {
 	began := time.Now()
 	s.First = func(ctx context.Context, target *bugs.Target) (done bool, _ error) {
@@ -145,7 +145,7 @@ func (r *Tests) runFile(_ context.Context, suite *gate.Suite, s *replay.Saved) (
 	began := time.Now()
 	collect := func(sum *campaign.Summary) (err error) {
 		parts, err = swarm.Parts(r.nameOf(s)+"/", sum, began)
-		if len(parts) > 1 && sum.ExitCode != verdict.ExitOK { // its other checks are no test that passes
+		if len(parts) > 1 && sum.ExitCode != verdict.ExitOK { // drop the result "episodes", which would look like a passed test
 			parts = parts[1:]
 		}
 		return err
@@ -158,7 +158,8 @@ func (r *Tests) runFile(_ context.Context, suite *gate.Suite, s *replay.Saved) (
 	return parts, err
 }
 
-// nameOf begins the names of a test's results. The id of a bug spells out its trigger, so a public run only numbers the bugs.
+// nameOf returns the start of the names of a test's results. A bug's ID spells out what triggers the bug, so a run with public output numbers the bugs
+// instead.
 func (r *Tests) nameOf(s *replay.Saved) string {
 	if s.Bug.ID != "" && evidence.HidesShipped(reporting.HasJobSummary()) {
 		return fmt.Sprintf("saved/bug-%d", slices.Index(r.list, s)+1)
