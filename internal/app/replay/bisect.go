@@ -13,8 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// ForBisect translates the result of a replay for git bisect run, to which the usual codes 2 and 3 would mean "bad". target is the
-// value of --target.
+// ForBisect translates the result of a replay into an exit code for git bisect run, which would take slotdiff's usual codes 2 and 3 for "bad". target is
+// the value of --target.
 func (s *Seen) ForBisect(ctx context.Context, target string, err error) error {
 	code, c := exit.BisectSkip, s.Confirmation
 	switch {
@@ -24,7 +24,7 @@ func (s *Seen) ForBisect(ctx context.Context, target string, err error) error {
 		code = *s.Bisected
 	case s.Replayed != nil:
 		code = exit.BisectCode(s.Replayed)
-	case s.Results == nil && !isUnusable(target, err): // it would be the same for every commit
+	case s.Results == nil && !isUnusable(target, err): // this error would recur at every commit
 		code = exit.BisectAbort
 	case c != nil && (c.Shown || slices.ContainsFunc(s.Results, c.ShownBy)):
 		code = exit.BisectBad

@@ -16,11 +16,11 @@ import (
 // Flag is one flag of a recorded command, with its value.
 type Flag struct{ Name, Value string }
 
-// printfWord is how evidence quotes a word with control characters.
+// printfWord matches a word of the form $(printf '...'), which is how package evidence quotes a word with control characters.
 var printfWord = lazyre.New(`^\$\(printf '(.*)'\)$`)
 
-// Flags returns the flags of the recorded command, and whether that compares the oracle with itself. No shell sees the command.
-// defined has the flags of slotdiff replay, whose values stay as they are.
+// Flags returns the flags of the recorded command, and whether that command is a control, which compares the reference with itself. The command is only
+// parsed, and never passed to a shell. defined has the flags of slotdiff replay; parsing does not change their values.
 func (r Record) Flags(defined *pflag.FlagSet) (flags []Flag, control bool, err error) {
 	if r.Command == "" {
 		return nil, false, nil
@@ -56,8 +56,8 @@ func parseFlags(defined *pflag.FlagSet, words []string) (flags []Flag, err error
 	return flags, err
 }
 
-// acceptingAll returns the defined flags, and one with a value for each other name among words. Another command or release may have
-// written those, and the caller decides what to leave out.
+// acceptingAll returns a flag set with the defined flags, and a string flag for each other --name among words. Another command or another release may have
+// recorded such unknown flags, so they must parse. The caller decides which to leave out.
 func acceptingAll(defined *pflag.FlagSet, words []string) *pflag.FlagSet {
 	set := pflag.NewFlagSet("replay_cmd", pflag.ContinueOnError)
 	set.SetOutput(io.Discard)

@@ -24,7 +24,7 @@ import (
 type Finding struct {
 	Kind  string `json:"kind"`
 	Cause string `json:"cause"`
-	// Signature is empty for a different answer, and in the findings of early releases.
+	// Signature identifies a failure, such as a crash. It is empty for a wrong answer, and in the findings of early releases.
 	Signature failure.Signature `json:"signature"`
 }
 
@@ -38,14 +38,16 @@ func FindingOf(file string) *Finding {
 	if err != nil || json.Unmarshal(text, &f) != nil || f.Cause == "" {
 		return nil
 	}
-	f.Cause = strings.Replace(f.Cause, f.Kind+" unconfirmed ", f.Kind+" ", 1) // the word is the campaign's ruling, and no part of a run's key
+	f.Cause = strings.Replace(f.Cause, f.Kind+" unconfirmed ", f.Kind+" ", 1) // "unconfirmed" is the campaign's verdict, which a run's causes lack
 	return &f
 }
 
-// copyDiffers matches the cause of wrong data in the swarm, and has the aspect that differs. Its case shows that in a step "dataset same".
+// copyDiffers matches the cause that the swarm gives to wrong data on a replica or after a restart, and captures the aspect of the data that differs. The
+// finding's case shows the same bug under another cause, in a step "dataset same".
 var copyDiffers = lazyre.New(`^invariant swarm (?:replicas: .*? master in|restarts: .*? changes) (.*?)(?: after .*)?$`)
 
-// is reports whether a cause is the finding's. A crash must have its stack. Without one, the kind of failure decides.
+// is reports whether c is the finding's cause. A crash must have the same stack as the finding. If the finding has no stack, any failure of the same kind
+// matches.
 func (f *Finding) is(c verdict.Cause) bool {
 	if c.Key == cause.Stable(f.Cause) || c.General == f.Cause {
 		return true
@@ -64,14 +66,15 @@ func (f *Finding) ShownBy(r *verdict.Result) bool { return slices.ContainsFunc(r
 // Confirmation is the result of looking for a finding.
 type Confirmation struct {
 	*Finding
-	// Shown is set if the finding reproduced. Otherwise Reached says whether the case ran to its end, so that the finding is gone.
+	// Shown is set if the finding reproduced. If it did not, Reached says whether the case ran to its end each time; only then is the finding known to be
+	// gone.
 	Shown, Reached bool
-	// Line is that of the step that shows it, and Earlier the number of other differences before that step.
+	// Line is the line of the step that shows the finding, and Earlier is the number of other differences before that step.
 	Line, Earlier int
 }
 
-// Confirm runs the case of a finding until it shows the finding, at most this many times. A run goes on after any other difference, because
-// the campaign's baseline may have accepted that, or another server may have it.
+// Confirm runs the case of a finding until the finding shows: at least once, and at most times times. A run does not stop at any other difference, because
+// the campaign's baseline may have accepted that difference, or the target may be another server than the one that was fuzzed.
 func (f *Finding) Confirm(ctx context.Context, s *gate.Suite, c *scenario.Case, seed uint64, times int) Confirmation {
 	cfg := runner.Config{
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, Seed: seed, Mode: s.Modes()[0], Omit: s.Baseline.Omit(),
@@ -86,14 +89,14 @@ func (f *Finding) Confirm(ctx context.Context, s *gate.Suite, c *scenario.Case, 
 			return causes
 		},
 	}
-	twin.Judge(c) // a fault of the model shows only if it runs the case
+	twin.Judge(c) // a bug in slotdiff's own model of Redis shows only if the model runs the case too
 	out := Confirmation{Finding: f, Reached: true}
 	for range max(1, times) {
 		res := runner.Run(ctx, s.Lay([]*scenario.Case{c})[0], cfg)
 		if i := slices.IndexFunc(res.Causes, f.is); i >= 0 {
 			return Confirmation{Finding: f, Shown: true, Line: res.Causes[i].Line, Earlier: i}
 		}
-		if guard.HasOccurred(f.Cause) { // the target need not share the fault
+		if guard.HasOccurred(f.Cause) { // the finding is a bug in slotdiff's own code, which the target need not have
 			return Confirmation{Finding: f, Shown: true}
 		}
 		out.Reached = out.Reached && (res.Verdict == verdict.Pass || res.Verdict == verdict.Known && res.EndedEarly == "")

@@ -28,7 +28,7 @@ func InputFiles(dir string) []string {
 	if files := search(dir, crashFile.MatchString); files != nil {
 		return files
 	}
-	entries, _ := os.ReadDir(dir) // what cannot be read has nothing to offer
+	entries, _ := os.ReadDir(dir) // a directory that cannot be read has no inputs
 	var files []string
 	for _, e := range entries {
 		if name := e.Name(); e.Type().IsRegular() && !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "README") {
@@ -36,7 +36,7 @@ func InputFiles(dir string) []string {
 		}
 	}
 	if !slices.ContainsFunc(files, func(file string) bool {
-		input, _ := ReadInput(file) // such a file is no packet
+		input, _ := ReadInput(file) // a file that cannot be read is not a packet
 		return bytes.HasPrefix(input, []byte(bus.Signature))
 	}) {
 		return nil
@@ -50,8 +50,8 @@ type Input struct {
 	Size int
 }
 
-// ByCause describes the results of inputs: one group for each cause, the largest first, with its smallest input. inputs has the name of
-// each case as its key.
+// ByCause returns the lines of a summary that groups the failing inputs by cause. The largest group comes first, and each group names its smallest input.
+// The keys of inputs are the file names of the cases.
 func ByCause(inputs map[string]Input, results []*verdict.Result) (lines []string) {
 	groups := map[string][]Input{}
 	failed := map[Input]bool{}

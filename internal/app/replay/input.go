@@ -16,10 +16,11 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// maxInput is the size of the largest input. Its case holds it twice, in hex.
+// maxInput is the size in bytes of the largest input that can be replayed. The generated case holds the input twice, in hex.
 const maxInput = 2 << 20
 
-// ReadInput returns the bytes that a file of another fuzzer stands for: those in Go's corpus format or in a hex dump, or else its own.
+// ReadInput returns the input that a file of another fuzzer holds. It decodes Go's corpus format and a hex dump of a bus packet, and otherwise returns the
+// file's bytes as they are.
 func ReadInput(file string) ([]byte, error) {
 	data, err := textfile.ReadAtMost(file, 8*maxInput) // Go's format takes up to four bytes for one, and twice that in UTF-16
 	if err != nil {

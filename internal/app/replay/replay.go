@@ -1,5 +1,5 @@
-// Package replay finds the case and the flags for "slotdiff replay" in the evidence of a run or a campaign, wherever that has been
-// moved, turns the raw inputs of other fuzzers into cases, and confirms findings. The replay itself is left to package running.
+// Package replay finds the case and the flags for "slotdiff replay" in the files that a run or a campaign has written (its evidence), even if they have
+// been moved since. It also turns the raw inputs of other fuzzers into cases, and confirms findings. The replay itself is left to package running.
 package replay
 
 import (
@@ -37,7 +37,8 @@ const (
 // ErrNoEvidence is returned for a directory without a run or a finding in it.
 var ErrNoEvidence = errors.New("no " + logFile + ", " + findingFile + " or " + reproFile + " is in or below this directory")
 
-// errNoCommand is the error for a finding without an input, such as a crash between two episodes. It does not keep the others from being replayed.
+// errNoCommand is the error for a finding without an input, such as a crash between two episodes. The other findings of the campaign can still be
+// replayed.
 var errNoCommand = errors.New("the record cannot be replayed: it has no replay_cmd")
 
 // Record is what a line of log.jsonl or a finding.json says about one case.
@@ -48,7 +49,7 @@ type Record struct {
 	File string
 	// Command is the recorded replay_cmd. It is empty for a repro.case that has lost its log.
 	Command string
-	// Finding is set if a fuzzer found the case, so that it has no other file and no name in a baseline.
+	// Finding is set if a fuzzer found the case. File is then the case's only copy, and no baseline knows the case by name.
 	Finding bool
 
 	failed bool
@@ -155,12 +156,13 @@ func IsEvidence(arg string) bool {
 	return err == nil && info.IsDir() || withLine.MatchString(arg) || slices.Contains([]string{".json", ".jsonl"}, filepath.Ext(arg))
 }
 
-// HasFlags reports whether a directory is that of a finding or of a run's case, for which [Find] has the flags.
+// HasFlags reports whether dir is the folder of a finding, or of one case of a run, so that [Find] can return the recorded flags.
 func HasFlags(dir string) bool {
 	return IsEvidence(dir) && !bugs.IsFolder(dir) && (exists(filepath.Join(dir, findingFile)) || bugs.ReproducerIn(dir) != "")
 }
 
-// Find returns the record that an [IsEvidence] argument stands for. name selects one of several, and may be empty if only one failed.
+// Find returns the record that source names. source is an argument for which [IsEvidence] holds. name selects one of several records, and may be empty if
+// only one of them failed.
 func Find(source, name string) (Record, error) {
 	records, err := recordsOf(source)
 	if err != nil {
@@ -219,7 +221,8 @@ func recordsOf(source string) ([]Record, error) {
 	return all, nil
 }
 
-// sameFinding reports whether two records are of one finding. A campaign of several fuzzers also has it in the folder of its fuzzer.
+// sameFinding reports whether two records are of the same finding. A campaign with several fuzzers saves each finding twice: in its own folder, and in the
+// fuzzer's folder below "engines".
 func (r Record) sameFinding(o Record) bool {
 	copies := func(outer, inner Record) bool {
 		return strings.HasPrefix(inner.File, filepath.Join(outer.File, "..", "..", "..", "engines")+string(filepath.Separator))
@@ -254,7 +257,7 @@ func FindLine(line []byte, dir string) (Record, error) {
 	if r.Finding {
 		r.ref = path.Join(r.Name, reproFile)
 	}
-	// Runs of the same case have the same ref, so the run that wrote this very line comes first.
+	// All runs of one case save it under the same relative path, so prefer the run whose log has this very line.
 	files := endingIn(dir, r.ref)
 	for _, file := range files {
 		log, _ := readText(filepath.Join(strings.TrimSuffix(filepath.ToSlash(file), r.ref), logFile)) // it may be missing
@@ -270,7 +273,8 @@ func FindLine(line []byte, dir string) (Record, error) {
 	return r, nil
 }
 
-// withName returns the records with this name, or else those of which it is a short form.
+// withName returns the records with exactly this name. If there are none, it returns the records that the name fits loosely, for example as the end of a
+// case's path or the start of a finding's name.
 func withName(records []Record, name string) (found []Record) {
 	name = strings.TrimSuffix(strings.TrimSuffix(filepath.ToSlash(name), "/"), scenario.Ext)
 	for _, exact := range []bool{true, false} {
@@ -322,7 +326,8 @@ func exists(file string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// Result returns what the summary of its run says of the case in a mode. It is nil if the saved case is not in such a run.
+// Result returns the entry for the record's case and the given mode in the summary of the record's run. It is nil if the saved case is not in a run's
+// directory, or if the summary is missing or has no such entry.
 func (r Record) Result(mode string) *evidence.CaseEntry {
 	dir, inRun := strings.CutSuffix(r.File, filepath.FromSlash(r.ref))
 	if !inRun || r.ref == "" {

@@ -22,9 +22,9 @@ import (
 type Saved struct {
 	File string
 	Bug  *bugs.Bug
-	// Fuzzer names the one that runs it. It is empty for a case.
+	// Fuzzer names the fuzzer that runs the input, such as "swarm". It is empty for a case.
 	Fuzzer string
-	// Recorded are the flags that come with the file. The user's override them.
+	// Recorded are the flags that were saved with the file. Flags that the user gives override them.
 	Recorded []Flag
 	// WithoutBaseline leaves the user's baselines out.
 	WithoutBaseline bool
@@ -34,10 +34,11 @@ type Saved struct {
 	Replayed *bugs.Result
 }
 
-// IsReplayedFirst reports whether there is a call of First before the campaign. s is nil for a campaign that draws its own inputs.
+// IsReplayedFirst reports whether First must be called before the campaign. s is nil for a campaign that generates its own inputs.
 func (s *Saved) IsReplayedFirst() bool { return s != nil && s.First != nil }
 
-// Prepare calls First, and fits the campaign to its result. If it returns done, no campaign may run. s may be nil.
+// Prepare calls First. If the campaign runs until a finding, Prepare then adjusts its number of episodes to the result of that replay. If Prepare returns
+// done, no campaign may run. s may be nil.
 func (s *Saved) Prepare(ctx context.Context, eng campaign.Engine, opts *campaign.Options) (done bool, err error) {
 	if !s.IsReplayedFirst() {
 		return false, nil
@@ -54,8 +55,8 @@ func (s *Saved) Prepare(ctx context.Context, eng campaign.Engine, opts *campaign
 	return done || lacksReference, err
 }
 
-// FindSaved returns nil unless some arguments name a trace, a schedule, or a finding that has one and no case.
-// flags returns those that a recorded command may have.
+// FindSaved returns the saved input that the arguments of replay name: a trace, a schedule, or a finding that has one of those and no case. It returns nil
+// for any other arguments. flags returns the set of flags with which a recorded command is parsed.
 func FindSaved(args []string, hasTarget bool, flags func() *pflag.FlagSet) (s *Saved, err error) {
 	s = &Saved{}
 	if s.File, err = findSchedule(args, hasTarget); err != nil {
@@ -92,7 +93,7 @@ func FindSaved(args []string, hasTarget bool, flags func() *pflag.FlagSet) (s *S
 	return s, nil
 }
 
-// mixesBuilds matches the line of a trace that needs a reference.
+// mixesBuilds matches the "reference" line of a trace. A trace with that line cannot run without a reference.
 var mixesBuilds = lazyre.New(`(?m)^\s*reference\s`)
 
 // NeedsOnlyTarget reports whether the file's bug shows without a reference.
@@ -109,8 +110,8 @@ func IsOfBug(file string) bool {
 	return bugs.IsFolder(dir) && bugs.ReproducerIn(dir) == filepath.Clean(file)
 }
 
-// FileOf returns the file that an argument stands for: the reproducer in the folder of a bug or a finding, or a copy below dir of a case whose
-// name does not say what it is. Any other argument is returned as it is.
+// FileOf returns the file to replay for an argument. For the folder of a bug or a finding, that is the reproducer in it. A case whose file name lacks the
+// extension of cases is copied to dir/inputs with that extension, and the copy is returned. Any other argument is returned as it is.
 func FileOf(arg, dir string) (string, error) {
 	if file := bugs.ReproducerIn(arg); file != "" {
 		return file, nil

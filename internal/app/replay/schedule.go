@@ -61,9 +61,9 @@ func isForSimulator(s *sim.Schedule, hasTarget bool) bool {
 	return s.Engine == sim.Simulator || s.Engine == "" && !hasTarget && cluster.Validate(s) != nil
 }
 
-// findSchedule returns the schedule for the simulator that the arguments of replay select, or "" if they are about something else. A file
-// that names no engine is one if real clusters cannot run it, unless a target is named. A finding may also lie next to the
-// campaigns, which come first.
+// findSchedule returns the file of the simulator's schedule that the arguments of replay select, or "" if they select something else. A schedule that
+// names no engine is taken for the simulator's if real clusters cannot run it and the user has named no target. The simulator's findings may also lie
+// directly in a directory that has campaigns; if the arguments name no finding, the campaigns have priority.
 func findSchedule(args []string, hasTarget bool) (string, error) {
 	dir, name := args[0], strings.Join(args[1:], "")
 	if len(args) == 1 && bugs.KindOfFile(dir) == bugs.Schedule {

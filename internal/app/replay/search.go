@@ -24,7 +24,7 @@ func search(root string, match func(file string) bool) (files []string) {
 	abs, _ := filepath.Abs(root) // if this fails, match sees a relative path
 	queue := []string{"."}
 	for i := 0; i < len(queue) && i < maxDirs; i++ {
-		entries, _ := os.ReadDir(filepath.Join(root, queue[i])) // what cannot be read has nothing to offer
+		entries, _ := os.ReadDir(filepath.Join(root, queue[i])) // a directory that cannot be read is skipped
 		for _, e := range entries {
 			rel := filepath.Join(queue[i], e.Name())
 			switch {
@@ -62,12 +62,13 @@ func one(files []string) (string, error) {
 	return files[0], nil
 }
 
-// Moved looks in and below dir for a case file that is not where a replay_cmd says: a finding's repro.case in a folder of the same
-// name, or the copy that a run saved of a case that failed in this mode.
+// Moved looks in and below dir for a case file that is no longer at the path that a replay_cmd gives. It finds a finding's repro.case in a folder of the
+// same name, or the copy that a run saved of a case that failed in this mode.
 func Moved(file, mode, dir string) (string, error) {
 	var files []string
 	if parts := strings.Split(filepath.ToSlash(file), "/"); len(parts) > 1 && parts[len(parts)-1] == reproFile {
-		// The folder of a finding is named for its cause, and that of a run's case for the mode, which says too little.
+		// A finding's folder is named for its cause, so the last two parts of the path identify the file. The folder of a run's case is named only for the
+		// mode, such as "strict", so the path must match from "cases" on.
 		least := 2
 		if i := slices.Index(parts, "cases"); i >= 0 && !slices.Contains(parts[i:], "findings") {
 			least = len(parts) - i
