@@ -24,7 +24,7 @@ const (
 // Kind is the type of a token.
 type Kind uint8
 
-// The kinds of token. redis-cli prints a status without a type, and into a pipe it prints everything so: that is Bare.
+// The kinds of token. Bare is a value whose type redis-cli does not show: a status such as OK, or any value that was printed into a pipe.
 const (
 	Bare Kind = iota
 	String
@@ -126,10 +126,10 @@ func Scalars(tokens []Token) []Token {
 	return slices.DeleteFunc(slices.Clone(tokens), func(t Token) bool { return t.Kind == Open || t.Kind == Empty })
 }
 
-// textHeader matches the line before the lines of a text in an expected block.
+// textHeader matches the line, such as "$text", that introduces a string of several lines in a step's expected block.
 var textHeader = lazyre.New(`^(\$|=\w+ )(text|crlf)$`)
 
-// ofBlock reads an expected block. It is not parsed as RESP, because it has names and masks in place of values.
+// ofBlock returns the tokens of a step's expected block. The block is not parsed as RESP, because it has names such as $a.id and masks in place of values.
 func ofBlock(lines []string) (tokens []Token) {
 	for _, line := range lines {
 		line = strings.TrimLeft(line, " ")
@@ -170,10 +170,11 @@ func ofBlock(lines []string) (tokens []Token) {
 	return tokens
 }
 
-// masked matches what a mask or a placeholder leaves of a value.
+// masked matches a mask or a placeholder in a recorded value: a name in angle brackets.
 var masked = lazyre.New(`<[a-z][\w -]*>`)
 
-// matches reports whether a recorded token is the reported one. With isStart, only the start of the reported one is known.
+// matches reports whether the reported token t agrees with a recorded one. isStart is set if the report shows only the start of t. If the recorded token
+// has masks, only the text before the first mask and after the last is compared.
 func (t Token) matches(recorded Token, isStart bool) bool {
 	if t.Kind != Bare && t.Kind != recorded.Kind {
 		return false
@@ -185,7 +186,7 @@ func (t Token) matches(recorded Token, isStart bool) bool {
 	return len(parts) > 1 && strings.HasPrefix(t.Text, parts[0]) && strings.HasSuffix(t.Text, parts[len(parts)-1])
 }
 
-// unordered matches the commands whose members come in any order.
+// unordered matches the commands whose replies list their members in no fixed order.
 var unordered = lazyre.New(`^(KEYS|[HS]?SCAN|SMEMBERS|SINTER|SUNION|SDIFF|HKEYS|HVALS|HGETALL|CONFIG GET|CLUSTER GETKEYSINSLOT|` +
 	`PUBSUB (SHARD)?CHANNELS)( |$)`)
 

@@ -59,7 +59,7 @@ func Check(c *scenario.Case) *Result {
 			continue
 		}
 		step := *s
-		step.Input = nil // Text has the first line and these
+		step.Input = nil // Text would append these further lines to the step's first line
 		d := Difference{Line: s.Line, Step: step.Text(), Reported: text, Redis: oneLine(s.Expect)}
 		d.compare(commandOf(s), s.Expect)
 		if d.Outcome != Reproduced {
@@ -109,7 +109,7 @@ func (d *Difference) compare(command string, block []string) {
 	switch {
 	case sameValue(command, want, partial, got):
 		d.Outcome = Reproduced
-	case isError(want) && lacksCommand.MatchString(want[0].Text): // no topology explains that
+	case isError(want) && lacksCommand.MatchString(want[0].Text): // no difference in topology explains an unknown command
 		d.Outcome = Differs
 	case route(want, partial) != route(got, partial):
 		d.Outcome = OtherCluster
@@ -126,7 +126,8 @@ func (d *Difference) compare(command string, block []string) {
 	}
 }
 
-// route returns what an answer says about the cluster, or "". Of a shortened redirect, only the kind counts.
+// route returns the part of a routing error that depends on the cluster, such as the kind and the address of a redirect, or "" for any other answer. If
+// the report has shortened the answer, the address is left out.
 func route(tokens []Token, shortened bool) string {
 	if len(tokens) != 1 || tokens[0].Kind != Error {
 		return ""
@@ -149,7 +150,8 @@ func textLines(tokens []Token) (lines []string) {
 	return lines
 }
 
-// compareMembers checks each reported member. A report often shows only some.
+// compareMembers checks that each node of a reported listing, such as CLUSTER NODES, is in Redis's listing with the same role and slots. Redis may list
+// more nodes, because a report often shows only some.
 func (d *Difference) compareMembers(got []Token) {
 	members := Members(got)
 	for _, line := range textLines(got) {

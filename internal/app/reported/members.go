@@ -23,7 +23,8 @@ type Member struct {
 	Myself, Failed bool
 }
 
-// Describe returns the member as a comment holds it: "a master 0-5460" or "d replica of a failed". name gives a node's name for an id.
+// Describe returns the member as it is written in a step's comment: "a master 0-5460" or "d replica of a failed". name returns the name in the case of the
+// node with an id.
 func (m *Member) Describe(name func(id string) string) string {
 	text := name(m.Name) + " master " + m.Slots.String()
 	switch {
@@ -101,7 +102,8 @@ var (
 	nodeID = lazyre.New(`^(\w{40}|\$\w+\.id)$`)
 )
 
-// ofSlots reads two slots, then a host, a port and perhaps an id for each node.
+// ofSlots reads the flattened values of CLUSTER SLOTS. Each range has its first and last slot, and then a host, a port and perhaps an id for each node,
+// the master first.
 func ofSlots(values []string) (members []*Member) {
 	var slots slot.Set
 	var master *Member
@@ -134,7 +136,7 @@ func ofSlots(values []string) (members []*Member) {
 	return members
 }
 
-// ofShards reads "slots" and its ranges, then the named fields of each node.
+// ofShards reads the flattened values of CLUSTER SHARDS. Each shard has "slots" and its ranges, and then the named fields of each node.
 func ofShards(values []string) (members []*Member) {
 	var slots slot.Set
 	var shard []*Member
