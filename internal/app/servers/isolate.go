@@ -19,9 +19,9 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
-// Isolate runs the whole command again in a network namespace if a case names an address beyond loopback, and returns the result as an
-// error of [exit.OfRerun]. In the namespace it returns a context that allows every address. Where no namespace is possible it says why and
-// returns ctx, and the runner refuses those cases. servers are the values of --oracle and --target.
+// Isolate runs the whole command again in a network namespace if a case names an address beyond loopback, and returns the result as an error of
+// [exit.OfRerun]. Inside that namespace, it returns a context that allows every address. If no namespace is possible, it prints why and returns ctx, and
+// the runner then refuses those cases. servers are the values of --oracle and --target.
 func Isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, servers ...string) (context.Context, error) {
 	var specs []oracle.Spec
 	for _, text := range servers {
@@ -53,7 +53,8 @@ func Isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, serve
 	return ctx, nil
 }
 
-// prepareIsolation downloads the servers, which is not possible in the namespace. It fails for those that run outside it.
+// prepareIsolation downloads the servers in advance, because the namespace has no network. It returns an error for a server that would run outside the
+// namespace, such as a container.
 func prepareIsolation(ctx context.Context, specs []oracle.Spec, progress func(string)) error {
 	if len(loopback.In(ctx).Nets()) > 0 {
 		return errors.New("the networks of --allow-net would not be reachable from a network namespace")
@@ -80,7 +81,7 @@ func prepareIsolation(ctx context.Context, specs []oracle.Spec, progress func(st
 	return nil
 }
 
-// startInside checks that the user's commands work in the namespace. One that calls docker run does not.
+// startInside checks that the user's cmd: servers start inside the namespace. A command that calls docker run, for example, does not.
 func startInside(ctx context.Context, specs []oracle.Spec) error {
 	for _, spec := range specs {
 		if spec.Kind != oracle.SpecCmd {
