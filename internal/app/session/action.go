@@ -28,27 +28,27 @@ type Action struct {
 	// Took is how long redis-cli says that the reply took, and Pause how long the shell slept before the command.
 	Took, Pause time.Duration
 	DB          uint16 // the database that its connection has selected
-	// Hints are what the prose since the previous action or listing speaks of.
+	// Hints has the changes to the cluster that the report's prose mentions since the previous action or listing.
 	Hints Hint
-	// Mentions are the places since the previous action at which prose speaks of a change.
+	// Mentions are the places in the report's prose, since the previous action, that mention a change to the cluster.
 	Mentions []Mention
 
-	// Blocked is set if the reply did not come at once, or is not known to.
+	// Blocked is set if the command may have blocked: its reply came late, or the input does not show that the reply came at once.
 	Blocked bool
 	// Typed is set if a person or a script wrote the command.
 	Typed bool
-	// ShowsDB is set if db is from a prompt or a log, which would show any other than 0.
+	// ShowsDB is set if DB was read from a prompt or a MONITOR line. Both show any database other than 0, so a DB of 0 is then known, not assumed.
 	ShowsDB bool
 	// logged is set if a server's log shows that it ran the command.
 	logged bool
-	// Follows is set for redis-cli -c where it follows redirects without saying so.
+	// Follows is set if the command was sent by a redis-cli -c that follows redirects without printing them.
 	Follows bool
 	// Redirected is set if the action repeats the previous one after a redirect, which may have been MOVED or ASK.
 	Redirected bool
 	// filtered is set if the reply went through another program, such as grep.
 	filtered bool
 
-	upper string // the result of name, once it is known
+	upper string // caches the result of Name
 }
 
 // Name is the command in upper case, with its subcommand if it is a container.
@@ -106,7 +106,8 @@ func (a *Action) Tokens() []reported.Token {
 	return tokens
 }
 
-// redirectError captures the kind, the slot and the target. People shorten the last two.
+// redirectError captures the kind, the slot and the address of a MOVED or ASK error. The slot and the address are optional, because the authors of reports
+// often cut them off.
 var redirectError = lazyre.New(`^(?:ERR )?(MOVED|ASK)\b(?: (\d+))?(?: (\S*:\d+))?`)
 
 // Redirect returns the redirect that the input shows as the reply. kind is empty if there is none, and addr if it was shortened.

@@ -31,7 +31,7 @@ func (a Address) IsOtherThan(other Address) bool {
 	return a.Port != other.Port || a.Port == "" && a.IP != other.IP
 }
 
-// MayBe reports whether two addresses can be of one machine: one is loopback or a host name.
+// MayBe reports whether two differently spelled addresses may be of the same machine: either is loopback, or one is a host name and the other is not.
 func (a Address) MayBe(other Address) bool {
 	vague := func(a Address) bool {
 		ip, err := netip.ParseAddr(a.IP)

@@ -19,7 +19,7 @@ import (
 var (
 	rdbStart = lazyre.New(`^(REDIS\d{4}|VALKEY\d{3})`)
 	aofStart = lazyre.New(`^(#[^\n]*\r\n|#TS:\d+\n)*\*\d+\r?\n\$\d+\r?\n`)
-	// bareLineEnd matches a command that has lost its CRLF.
+	// bareLineEnd matches the start of a RESP command whose first line ends in LF instead of CRLF.
 	bareLineEnd = lazyre.New(`^\*\d+\n`)
 )
 
@@ -101,7 +101,7 @@ func (s *Session) ReadAOF(data []byte) error {
 	}
 }
 
-// withCRLF restores the line ends of RESP. A line end within an argument stays as it is.
+// withCRLF turns the LF line ends of RESP text back into CRLF. An LF inside a bulk string is data, and stays as it is.
 func withCRLF(rest []byte) (out []byte) {
 	for len(rest) > 0 {
 		line, after, _ := bytes.Cut(rest, []byte("\n"))
@@ -114,7 +114,7 @@ func withCRLF(rest []byte) (out []byte) {
 	return out
 }
 
-// readRDB turns the keys and functions of an RDB file into commands, and returns its length.
+// readRDB turns the keys and functions of an RDB file into commands, and returns the length in bytes of the RDB part of data.
 func (s *Session) readRDB(data []byte) (int, error) {
 	encoder := rdb.NewEncoder()
 	head, err := rdb.Read(bytes.NewReader(data), true, func(k rdb.Key) error {
@@ -141,8 +141,8 @@ func (s *Session) readRDB(data []byte) (int, error) {
 // century is 100 years in milliseconds.
 const century = 36525 * 24 * 3600 * 1000
 
-// postponeExpiry moves the absolute expiry time of a logged command. Otherwise the answers would depend on the day of the run, while the
-// log has a DEL for every key that did expire.
+// postponeExpiry adds 100 years to the absolute expiry time in a logged command, such as PEXPIREAT. Otherwise the answers would depend on the day on which
+// the case runs. No expiry is lost, because the log has a DEL for every key that did expire.
 func (s *Session) postponeExpiry(a *Action) {
 	at := 0
 	switch {

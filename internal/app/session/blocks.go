@@ -21,11 +21,11 @@ type Config struct {
 
 // block is a code block of the input.
 type block struct {
-	// lines are those that are neither empty nor comments.
+	// lines has the block's lines, without blank lines and comments.
 	lines []line
 	// config is nil unless the block is a configuration.
 	config *Config
-	// bare is set if it has commands and no prompt.
+	// bare is set if the block has commands without prompts.
 	bare bool
 	// ignored counts the lines that have led to neither a step, an answer nor a note.
 	ignored int
@@ -33,7 +33,7 @@ type block struct {
 
 func hasContent(l line) bool { return l.block > 0 && l.text != "" && !strings.HasPrefix(l.text, "#") }
 
-// findBlocks returns the blocks by their number. The first is empty, and stands for the text outside them.
+// findBlocks returns the code blocks, indexed by their number. The block at index 0 is empty, and stands for the text outside all blocks.
 func findBlocks(lines []line) []block {
 	blocks := []block{{}}
 	for _, l := range lines {
@@ -59,7 +59,8 @@ func isTyped(l line) bool {
 	return ok && isCommand(rest) && !strings.EqualFold(rest, "monitor") || hasCLICommand(l.text)
 }
 
-// isCompleteCommand is [isCommand] where a line may as well be output or source code. It must have the arguments that its command needs.
+// isCompleteCommand is a stricter [isCommand], for a line that could also be output or source code. The line must have a valid number of arguments for its
+// command, and none of them may be "=", as in "keys = 5".
 func isCompleteCommand(text string) bool {
 	args, ok := splitArgs(text)
 	if !ok || !isCommand(text) || slices.Contains(args, "=") {
@@ -74,8 +75,8 @@ var (
 	knownDirectives = sync.OnceValue(commands.Directives)
 )
 
-// parseConfig returns nil unless each line has the form of a directive, and Redis knows at least half of them. Some, such as replicaof,
-// are commands too, and prove nothing.
+// parseConfig reads lines as a redis.conf. It returns nil unless each line has the form of a directive, and Redis knows at least half of the names. A name
+// that is also a command, such as replicaof, is not counted, because it does not show that the block is a configuration.
 func parseConfig(lines []line) *Config {
 	c, known, unknown := &Config{Where: lines[0].where()}, 0, 0
 	for _, l := range lines {
@@ -106,7 +107,7 @@ func parseConfig(lines []line) *Config {
 	return c
 }
 
-// configured reads a line of a configuration, and reports whether it was one.
+// configured reports whether a line is in a block that is a redis.conf. At the block's first line, it adds the configuration to the session.
 func (r *textReader) configured(l line) bool {
 	b := &r.blocks[l.block]
 	if b.config != nil && l == b.lines[0] {
@@ -116,7 +117,7 @@ func (r *textReader) configured(l line) bool {
 	return b.config != nil
 }
 
-// ignore passes over a line. A block that has only such lines gets a note.
+// ignore skips a line. If all lines of a code block are skipped, the user gets a note, in which why completes "this block ...".
 func (r *textReader) ignore(l line, why string) {
 	if !hasContent(l) {
 		return

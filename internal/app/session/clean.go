@@ -79,8 +79,8 @@ func cleanLines(text string) []line {
 	return lines
 }
 
-// noteCleaning adds a note if cleaning may have changed an argument. text is what was typed on the lines from the current one to end, and respelled
-// says that the caller has replaced characters too.
+// noteCleaning adds a note if [cleanLines] may have changed an argument of a command. text is the command, which spans the lines from the current one to
+// the index end. respelled says that the caller has replaced further characters in it.
 func (r *textReader) noteCleaning(text string, end int, respelled bool) {
 	lines := r.lines[r.at : end+1]
 	if respelled || slices.ContainsFunc(lines, func(l line) bool { return l.respelled }) {
@@ -98,7 +98,8 @@ const endOfBlock = "```"
 // typographic maps the quotes of word processors to ASCII.
 var typographic = map[rune]rune{'“': '"', '”': '"', '„': '"', '‘': '\'', '’': '\''}
 
-// plainPunctuation replaces typographic quotes around a word, and unusual spaces between words. Text in ASCII quotes stays as it is.
+// plainPunctuation replaces typographic quotes around a word, and non-ASCII spaces between words, with their ASCII forms. Text in ASCII quotes stays as it
+// is.
 func plainPunctuation(text string) string {
 	var b strings.Builder
 	var open rune // the ASCII quote that is open

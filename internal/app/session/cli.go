@@ -20,19 +20,19 @@ type invocation struct {
 	resp3      bool
 	db         uint16
 	readsLast  bool     // -x
-	reformats  bool     // it does not print replies as usual
+	reformats  bool     // an option such as --csv changes how replies are printed
 	unread     string   // an option that takes input from elsewhere, or starts another mode
 	cluster    []string // the words after --cluster
 	args       []string
 }
 
-// valued are the options of redis-cli that take a value and do not matter here.
+// valued are the options of redis-cli that take a value, and that the import ignores. They are listed so that the value is not taken for a command.
 var valued = []string{
 	"-a", "--pass", "--user", "-i", "-d", "-D", "-t", "--cacert", "--cacertdir", "--cert", "--key", "--sni", "--name",
 	"--show-pushes",
 }
 
-// otherModes are the options with which redis-cli does not send the command of its line.
+// otherModes matches the options with which redis-cli does something other than send the command as it is written, such as --scan or --eval.
 var otherModes = lazyre.New(`^(-X|-v|--(eval|scan|rdb|stat|latency.*|.*keys|keystats|replica|slave|version|help))$`)
 
 func parseInvocation(words []string) (in invocation) {
@@ -88,7 +88,8 @@ func (in invocation) addr() string {
 	return net.JoinHostPort(cmp.Or(in.host, LoopbackIP), cmp.Or(in.port, "6379"))
 }
 
-// nodeOfCLI returns the node that redis-cli connects to. Without a host or a port, that is the node of the caption, if there is one.
+// nodeOfCLI returns the node that redis-cli connects to. Without a host or a port, that is the node that the latest caption names, such as "On the
+// replica:", or else redis-cli's default address.
 func (r *textReader) nodeOfCLI(in invocation) string {
 	if in.host == "" && in.port == "" {
 		return cmp.Or(r.nodeOf(""), in.addr())
@@ -96,7 +97,7 @@ func (r *textReader) nodeOfCLI(in invocation) string {
 	return r.nodeOf(in.addr())
 }
 
-// commandsOf returns how many commands a run adds to a session, at least.
+// commandsOf returns a lower bound of the number of commands that one run of a program adds to a session. It is zero for any program but redis-cli.
 func commandsOf(run shell.Run) int {
 	if m := program.FindStringSubmatch(run.Program); m == nil || m[1] != "cli" {
 		return 0
@@ -112,7 +113,8 @@ func commandsOf(run shell.Run) int {
 	return shell.CountLines(run.Stdin.Text)
 }
 
-// startCLI follows one start of redis-cli. With a command or an input, it has a connection of its own and leaves the terminal's alone.
+// startCLI reads one invocation of redis-cli. If the invocation has a command as arguments or a redirected standard input, it uses a connection of its
+// own, and the terminal's connection stays as it is. Otherwise it is interactive, and the terminal gets a new connection.
 func (r *textReader) startCLI(run shell.Run) {
 	in := parseInvocation(run.Args)
 	r.AboutCluster = r.AboutCluster || in.follows
@@ -131,7 +133,7 @@ func (r *textReader) startCLI(run shell.Run) {
 	}
 	a := Action{Addr: r.nodeOfCLI(in), Conn: r.newID(), Follows: in.follows, DB: in.db, filtered: run.Filtered || in.reformats}
 	isPrompt := len(in.args) == 0 && !run.Stdin.Redirected
-	r.followed = r.followed || !isPrompt // a prompt may yet show the address behind the caption
+	r.followed = r.followed || !isPrompt // a later prompt may still show the address of the node that the caption names
 	if t := r.current; isPrompt {
 		if r.named {
 			t.open = nil

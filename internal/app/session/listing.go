@@ -19,7 +19,7 @@ type Listing struct {
 	Where   string
 	After   int     // the number of actions that ran before it
 	Asked   *Action // the command that it answers, or nil
-	Hints   Hint    // what the prose since the previous action or listing speaks of
+	Hints   Hint    // the changes to the cluster that prose mentions since the previous action or listing
 	Source  ListingSource
 	Members []*reported.Member
 }
@@ -29,9 +29,9 @@ type ListingSource uint8
 
 // The sources of a listing.
 const (
-	Shown   ListingSource = iota // by a server
-	Assumed                      // it is how redis-cli usually lays out a cluster
-	Stated                       // by the user
+	Shown   ListingSource = iota // a server or redis-cli printed it
+	Assumed                      // the layout that redis-cli --cluster create usually makes
+	Stated                       // the user gave it with --topology
 )
 
 func (s *Session) addListing(l *Listing, where string) {
@@ -71,7 +71,8 @@ var (
 	checkedMaster = lazyre.New(`^replicates (\w{40})$`)
 	// decoration matches the list marks, indexes and quotes around a line of CLUSTER NODES.
 	decoration = lazyre.New("^([-*+•|]|\\d+[.)])\\s+\"?|^[\"`]|\\s*[\"`|]$")
-	// shortened captures the id, the address, the flags, the master and the slots of a line from which other fields were cut.
+	// shortened captures the id, the address, the flags, the master and the slots of a CLUSTER NODES line from which the report's author has cut other
+	// fields.
 	shortened = lazyre.New(`^(?:(\S+) +)?(\S*:\d+\S*) +((?:myself,)?(?:master|slave)\S*)(?: +(\w{6,}\.*|-))?.*?connected(.*)$`)
 )
 
@@ -80,7 +81,7 @@ type ListingReader struct {
 	current *Listing
 }
 
-// Read reports whether a line belongs to a listing. asked is the command before it, or nil.
+// Read adds a line to a listing if it belongs to one, and reports whether it does. asked is the command before the line, or nil.
 func (r *ListingReader) Read(s *Session, where, text string, asked *Action) bool {
 	if !strings.Contains(text, "connected") && !checkedNode.MatchString(text) {
 		return r.current != nil && r.readChecked(text)
@@ -140,7 +141,7 @@ func (r *ListingReader) add(s *Session, where string, m *reported.Member, asked 
 	l.Members = append(l.Members, m)
 }
 
-// readChecked reads a further line about a node from redis-cli --cluster.
+// readChecked reads a "slots:" or "replicates" line, which redis-cli --cluster prints below a node, and reports whether text is such a line.
 func (r *ListingReader) readChecked(text string) bool {
 	last := r.current.Members[len(r.current.Members)-1]
 	if c := checkedSlots.FindStringSubmatch(text); c != nil {
@@ -176,8 +177,8 @@ type Topology struct {
 	standalone bool
 }
 
-// ParseTopology reads "standalone", lines of CLUSTER NODES, or words of the form NODE, NODE=SLOTS and NODE=replica:NODE. A NODE is a port
-// or HOST:PORT. The masters for which no slots are given share them all evenly.
+// ParseTopology reads "standalone", lines of CLUSTER NODES, or words of the form NODE, NODE=SLOTS and NODE=replica:NODE. A NODE is a port or HOST:PORT.
+// The masters without "=" split the 16384 slots evenly, and each then loses the slots that were given to another node.
 func ParseTopology(text string) (*Topology, error) {
 	if strings.TrimSpace(text) == "standalone" {
 		return &Topology{standalone: true}, nil

@@ -15,14 +15,15 @@ var monitorLine = lazyre.New(`^\+?\d{9,}\.\d+ (?:\[(\d+) (\S+)\] )?(".*)$`)
 // monitorReader follows the scripts of a MONITOR log, which shows the commands that a script runs but often not its text.
 type monitorReader struct {
 	scripts Scripts
-	unknown *Action // the call of a script that the log does not have, while its commands follow
-	ran     bool    // some have
+	unknown *Action // an EVALSHA or FCALL whose script is not in the log, while the script's commands are being read
+	ran     bool    // the log has shown at least one command of that script
 	// early holds the commands of a script that precede its call, as in the log of Redis 6.2 and 7.0.
 	early    []*Action
 	inScript bool // the last command of a client called a script
 }
 
-// monitored reads a line of MONITOR's output. It only counts where no typed commands could duplicate it.
+// monitored reads a line of MONITOR's output. counts is false if the input also has typed commands. The line is then skipped with a note, because it may
+// repeat one of those commands.
 func (r *textReader) monitored(db, client, text string, counts bool) {
 	r.closeOutput()
 	args, ok := splitArgs(text)
@@ -41,7 +42,7 @@ func (r *textReader) monitored(db, client, text string, counts bool) {
 		r.addEffect(a)
 	case client == "lua" && (!m.inScript || len(m.early) > 0):
 		m.early = append(m.early, a)
-	case client == "lua": // the script is run again
+	case client == "lua": // skipped: the case calls the script, which runs this command again
 	default:
 		r.clientCommand(a)
 	}
@@ -71,7 +72,8 @@ func (r *textReader) addEffect(a *Action) {
 	r.Add(a)
 }
 
-// endScript says what became of a call whose script the log lacks.
+// endScript ends the pending call of a script that is not in the log, if there is one. It notes for the user whether the script's commands took the call's
+// place, or the call was left out.
 func (r *textReader) endScript() {
 	m := &r.monitor
 	switch {

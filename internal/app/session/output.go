@@ -11,18 +11,18 @@ import (
 )
 
 var (
-	// marked matches a line that only redis-cli writes, apart from errors.
+	// marked matches a line that is recognizably a reply as redis-cli prints it, such as OK, "(integer) 1" or a quoted string. It need not match errors.
 	marked = lazyre.New(
 		`^(\+?(OK|PONG|QUEUED|RESET|NOKEY)$|\((integer|nil|empty|error|double|true|false|big number)|\d+[)#~]( |$)|".*"$|-?\d+$|BUMPED |STILL )`)
 	member  = lazyre.New(`^\d+[)#~]( |$)`)
 	elapsed = lazyre.New(`^\((\d+\.\d+s)\)$`)
-	// status matches what redis-cli prints without a mark at a prompt.
+	// status matches a status reply, such as "Background saving started", which redis-cli prints at a prompt without quotes or a type.
 	status   = lazyre.New(`^([\pL\d_.:+-]*[\pL\d]|Background .*(started|scheduled)|OK .*)$`)
 	infoLine = lazyre.New(`^(# [A-Z][A-Za-z]*|[a-z][\w|.-]*:\S.*|[a-z]\w*_\w+:)$`)
 	// LostConnection matches what redis-cli prints in place of a reply.
 	LostConnection = lazyre.New(`^(Error: (Server closed|Connection reset)|Could not connect to )`)
 	ellipsis       = lazyre.New(`^[(\[<]?(\.{3,}|…)[)\]>]?$`)
-	// afterReply matches what people write after a reply.
+	// afterReply matches a remark that the report's author has written after a reply, such as "<-- wrong".
 	afterReply = lazyre.New(`\s+(<-+|<=+|←|//|#\s|--\s|-+>)[^"]*$|\s\s+#\s.*$`)
 	// bold matches the marks of Markdown's emphasis at either end of a line.
 	bold = lazyre.New(`^\*\*\b|^\*\*(\()|(\w|\))\*\*$`)
@@ -32,18 +32,18 @@ var (
 
 func isReply(text string) bool { return marked.MatchString(text) || reported.ErrorText(text) != "" }
 
-// awaitsReply reports whether the action is a command for which the input has shown nothing.
+// awaitsReply reports whether the action is a command for which the input has shown no reply so far.
 func (a *Action) awaitsReply() bool { return a.Event == nil && a.Listing == nil && len(a.Reply) == 0 }
 
-// output collects what follows a typed line, as long as that can be the replies to its commands.
+// output collects the lines that follow a typed line, for as long as they can be the replies to that line's commands.
 type output struct {
 	actions []*Action
 	lines   []string
-	raw     bool // redis-cli may print values without marks
-	oneShot bool // it has no prompt
+	raw     bool // redis-cli may print values without quotes, types or indexes
+	oneShot bool // redis-cli was started for these commands only, and shows no prompt
 	gap     bool // a blank line precedes the current one
 	resumed bool // other commands came between the command and its reply
-	cut     bool // the line has further commands, beyond the limit
+	cut     bool // the typed line runs further commands, which were dropped at the session's limit
 	took    time.Duration
 }
 
@@ -52,7 +52,8 @@ func (o *output) expects(text string) bool {
 	return len(o.actions) == 1 && len(o.lines) == 0 && (o.actions[0].Is("TYPE") && text == "set" || o.actions[0].Is("RESET") && text == "RESET")
 }
 
-// isField reports whether a line continues an answer to INFO. It may look like something else, as "executable:/bin/redis-server" does.
+// isField reports whether a line is a field in the reply to INFO. Such a line may look like something else: "executable:/bin/redis-server" looks like the
+// start of a server.
 func (o *output) isField(text string) bool {
 	return len(o.actions) > 0 && o.actions[0].Is("INFO") && infoLine.MatchString(text) && !strings.ContainsAny(text, " >")
 }
@@ -105,7 +106,7 @@ func (o *output) isRaw() bool {
 	return o.raw && err == nil
 }
 
-// resume lets the lines after a terminal's label answer the command that waits in that terminal.
+// resume is called at a label such as "Terminal 1:". If a blocking command in that terminal has no reply yet, the next lines are read as its reply.
 func (r *textReader) resume() {
 	if open := r.current.open; len(open) > 0 {
 		if a := open[len(open)-1].last; a != nil && a.MayBlock() && a.awaitsReply() {
@@ -114,7 +115,7 @@ func (r *textReader) resume() {
 	}
 }
 
-// closeOutput gives the collected lines to their commands.
+// closeOutput assigns the collected lines to their commands as replies, and resets the output.
 func (r *textReader) closeOutput() {
 	o := r.output
 	r.output = output{}
@@ -142,7 +143,8 @@ func (r *textReader) closeOutput() {
 	}
 }
 
-// splitReplies takes each line for a reply, except for the further members of an array.
+// splitReplies splits the output of several commands into replies. Each line starts a new reply, except that "2) ...", "3) ..." and so on continue an
+// array.
 func splitReplies(lines []string) (replies [][]string) {
 	for _, text := range lines {
 		if len(replies) > 0 && member.MatchString(text) && !strings.HasPrefix(text, "1)") {
@@ -154,7 +156,8 @@ func splitReplies(lines []string) (replies [][]string) {
 	return replies
 }
 
-// ReplyText joins the lines of a reply, up to an omission. Lines without marks become the members of an array.
+// ReplyText joins the lines of a reply into one, and stops after a "..." that marks an omission. If there are several lines and the first has no index
+// such as "1)", they are raw output of redis-cli, and get indexes as the members of an array.
 func ReplyText(lines []string) string {
 	var b strings.Builder
 	for i, text := range lines {

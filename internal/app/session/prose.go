@@ -8,7 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Hint is a set of changes to a cluster that prose speaks of. Prose alone never adds a step. It only explains why two answers differ.
+// Hint is a set of changes to a cluster, such as a failover, that the prose of a report mentions. A hint alone never adds a step to the case. It only
+// explains why two answers in the report differ.
 type Hint uint8
 
 // The changes that prose can speak of.
@@ -37,8 +38,8 @@ var hintWords = []struct {
 
 var aboutReplica = lazyre.New(`(?i)\b(replica|slave)s?\b`)
 
-// prose reads a line that is neither a command nor a reply. plain says that it could have been a command without a prompt, and follows that it
-// stands where a reply would.
+// prose reads a line that is neither a command nor a reply. plain is set if a command would need no prompt at this place in the input. follows is set if
+// the line comes right after a command, where the reply would be.
 func (r *textReader) prose(l line, plain, follows bool) {
 	r.AboutReplica = r.AboutReplica || aboutReplica.MatchString(l.text)
 	for _, w := range hintWords {
@@ -81,8 +82,8 @@ var (
 	labeledCommand = lazyre.New("^[^`]+:\\**\\s*`[^`]+`[.,;]?$")
 )
 
-// inlineCommands adds the commands that a line has in backticks, and returns them. Within a sentence they need arguments, because a name
-// alone may be what it speaks of.
+// inlineCommands adds the commands that a line has in backticks, and returns them. Within a sentence, only a command with arguments counts, because a name
+// alone, as in "`FLUSHALL` is slow", may just be the sentence's topic.
 func (r *textReader) inlineCommands(text string) (taken []string) {
 	alone := labeledCommand.MatchString(text)
 	for _, m := range codeSpan.FindAllStringSubmatch(text, -1) {
@@ -98,7 +99,8 @@ func (r *textReader) inlineCommands(text string) (taken []string) {
 	return taken
 }
 
-// hint takes note of a change. Before the first command or listing, prose describes the bug rather than a step.
+// hint records that the current line mentions a change to the cluster. It ignores a mention before the first command or listing, where prose describes the
+// bug rather than a step.
 func (r *textReader) hint(h Hint) {
 	if len(r.Actions)+len(r.Listings) == 0 {
 		return
@@ -112,8 +114,8 @@ func (r *textReader) hint(h Hint) {
 
 var (
 	heading = lazyre.New(`^(#{1,6} +\S.*|\*\*.+\*\*:?|[A-Z][\w ]{3,30}:)$`)
-	// wish matches the start of a section on the expected behavior, and mayWish one that needs the form of a heading. "Expected OK, but it
-	// fails" is only a sentence.
+	// wish matches the start of a section on the expected behavior. mayWish matches words that start such a section only if the line is a heading or ends
+	// with a colon: "Expected OK, but it fails" is only a sentence.
 	wish = lazyre.New(
 		`(?i)^[\W\d_]*(expected\W*$|(the )?(expected|desired)( \w+){0,2} (behaviou?r|result|output|outcome)|what (did you|i|you) expect)`)
 	mayWish = lazyre.New(`(?i)^[\W\d_]*(expect(ed|ation)|desired|what should)`)
@@ -121,7 +123,7 @@ var (
 	fact = lazyre.New(`(?i)^[\W\d_]*(the )?(actual|observed|current (behaviou?r|result|output)|(steps )?to reproduce)\b`)
 )
 
-// rank orders the forms of a heading, the highest first: the six levels of Markdown, bold text, and plain text.
+// rank returns the level of a heading, where 1 is the highest: 1 to 6 for Markdown's headings, 7 for bold text, and 8 for plain text.
 func rank(heading string) int {
 	switch level := len(heading) - len(strings.TrimLeft(heading, "#")); {
 	case level > 0:
@@ -132,8 +134,8 @@ func rank(heading string) int {
 	return 8
 }
 
-// isWish reports whether a line is in a section that shows what should have happened, after the report has shown what did. A lower heading
-// does not end the section.
+// isWish reports whether a line must be skipped because it is in a section on the expected behavior, whose answers no server gave. Such a section is
+// skipped only if commands precede it. A subheading does not end the section.
 func (r *textReader) isWish(l line) bool {
 	switch isHeading := heading.MatchString(l.text); {
 	case l.block > 0:
@@ -164,8 +166,8 @@ func (r *textReader) isWish(l line) bool {
 // Event is something that happens to a node without a command of the input.
 type Event struct {
 	Kind       EventKind
-	Directives [][2]string // of a start
-	Slots      slot.Set    // of a move
+	Directives [][2]string // for EventStart: the server's options
+	Slots      slot.Set    // for EventMove and EventStartMoving: the slots that migrate
 }
 
 // EventKind says what happens to a node.
@@ -183,7 +185,7 @@ const (
 // InstructionPrefix starts a line that the user adds to a report, for a step that the report gives only in prose.
 const InstructionPrefix = "slotdiff:"
 
-// instructionText captures the verb, its slots and the node.
+// instructionText captures the verb, the slots and the node of an instruction, such as "move slot 42 to 7001".
 var instructionText = lazyre.New(`^(?:(start|stop)|(fail over) to|(move|start moving) slots? (\S+) to) (\S+)$`)
 
 func (r *textReader) instruction(text string) error {

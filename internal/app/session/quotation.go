@@ -44,7 +44,7 @@ func startsWithReply(lines []line) bool {
 	if isReply(text) || redirection.MatchString(text) || LostConnection.MatchString(text) {
 		return true
 	}
-	if at > 0 || lines[at].quoted { // a reply without marks could be a heading, or the rest of the quotation
+	if at > 0 || lines[at].quoted { // a plain word here could be a heading, or the rest of the quotation
 		return false
 	}
 	node, _ := nodesLine(text)
@@ -53,13 +53,14 @@ func startsWithReply(lines []line) bool {
 
 var (
 	quotedArgument = lazyre.New(`(?:^|\s)(?:"(?:[^"\\]|\\.)*"?|'[^']*'?)`)
-	// grammarWord matches words that few sentences lack and few commands have. "a", "on", "to", "and" and "not" are common arguments.
+	// grammarWord matches words that are common in sentences and rare in commands. It leaves out "a", "on", "to", "and" and "not", which are common
+	// arguments too.
 	grammarWord = lazyre.New(`^(the|an|is|are|was|were|be|has|have|does|doesn't|will|would|should|must|can|cannot|may|it|its|that|which|when|` +
 		`if|of|for|with|only|never|always|returns|sets|removes|deletes|fails|works)[,.:;]?$`)
 	endOfSentence = lazyre.New(`\pL[.!]$`)
 )
 
-// minSentenceWords is the length from which a valid command may be a sentence. "SET it works" is shorter.
+// minSentenceWords is the number of words from which a valid command may be taken for a sentence. "SET it works" has fewer, and stays a command.
 const minSentenceWords = 4
 
 // readsAsSentence reports whether a text that starts with the name of a command is prose.

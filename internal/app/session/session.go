@@ -14,22 +14,24 @@ type Session struct {
 	Actions  []*Action
 	Listings []*Listing
 	Configs  []*Config
-	IDs      map[string]string // the address of the node that an id belongs to
+	IDs      map[string]string // by node ID, the address of that node
 	Limit    int
 	Dropped  int  // actions beyond the limit
-	ShowKeys bool // the input has only writes, so the case ends with a look at the keys
+	ShowKeys bool // the input has only writes, so the case ends with steps that read the keys
 	Size     int  // a lower bound of the size of the case
 	notes    []*note
 	noted    map[string]*note // by text
-	// uncounted is set if a loop ended at the limit, so that Dropped lacks its other rounds.
+	// uncounted is set if a shell loop was stopped at the limit. Dropped then does not count the loop's remaining iterations.
 	uncounted bool
 
-	// Hints are what the prose since the last action or listing speaks of, and Hinted where it first did so.
+	// Hints has the changes to the cluster that the prose mentions since the last action or listing. Hinted has, for each kind of change, the place of its
+	// first mention, and is not reset by an action.
 	Hints  Hint
 	Hinted map[Hint]string
-	// Mentions are those since the last action.
+	// Mentions are the places at which the prose mentions such a change since the last action.
 	Mentions []Mention
-	// AboutReplica is set if the prose speaks of a replica, and AboutCluster if a program was started for a cluster.
+	// AboutReplica is set if the prose mentions a replica. AboutCluster is set if the input shows a sign of cluster mode, such as redis-cli -c or
+	// cluster-enabled yes.
 	AboutReplica, AboutCluster bool
 	// AboutCrash is set if the text speaks of a crash, and ShowsCrash if it has a server's report of one.
 	AboutCrash, ShowsCrash bool
@@ -51,7 +53,7 @@ func New(limit int, t *Topology) *Session {
 	return s
 }
 
-// Add reports whether the action is within the limit, and within what a case can hold.
+// Add appends an action, and reports whether it did. It drops the action if the session has reached its limit, or the largest size of a case.
 func (s *Session) Add(a *Action) bool {
 	if s.Limit > 0 && len(s.Actions) >= s.Limit || s.Size > scenario.MaxSize {
 		s.Dropped++

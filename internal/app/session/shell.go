@@ -15,11 +15,11 @@ import (
 )
 
 var (
-	// program captures which of the programs of Redis or a fork a name is.
+	// program matches the name of a program of Redis or of a fork, and captures its kind, such as "cli" in "valkey-cli".
 	program = lazyre.New(`^(?:redis|valkey|keydb)-(cli|server|trib\.rb)$|^(create-cluster)$`)
 	// promptEnd matches where the prompt of a shell may end.
 	promptEnd = lazyre.New(`[$#%>❯✗»λ]\s*|^➜\s+\S+\s+(git:\S+\s+)?`)
-	// shellPrompt matches a prompt that no prose starts with, and captures its machine.
+	// shellPrompt matches a shell prompt that cannot be the start of prose, and captures the host name in one such as "user@host:~$".
 	shellPrompt = lazyre.New(`^(?:[$%❯]|➜\s+\S+|(?:\(\w+\) )?\[?[\w .!-]+@([\w.-]+)\S*(?: \S+)?\s?[$#%])(?:\s|$)`)
 	// construct matches the start of a statement that may hold or prepare a call of redis-cli.
 	construct = lazyre.New(`^(for (\w+ in |\(\()|while \S.*; *do\b|(export +)?[A-Za-z_]\w*=|(function +)?\w+ *\(\) *\{|sleep [\d.]+$|` +
@@ -71,7 +71,7 @@ func hasCLICommand(text string) bool {
 	return len(args) > 0 && KnownCommand(strings.Trim(args[0], "\"'`")) && !strings.EqualFold(args[0], "monitor")
 }
 
-// typographicDash matches an option whose hyphens a word processor has replaced.
+// typographicDash restores the hyphens of an option, which a word processor has replaced with a dash.
 var typographicDash = strings.NewReplacer(" –", " -", " —", " --")
 
 // shellLine reads the current line and its continuation if it was typed into a shell, and reports whether it was.
@@ -118,13 +118,14 @@ func (r *textReader) shellLine() (bool, error) {
 	return true, nil
 }
 
-// isAboutProgram reports whether a run is really a sentence, such as "redis-cli hangs after that".
+// isAboutProgram reports whether what was parsed as a run of a program is really a sentence, such as "redis-cli hangs after that".
 func isAboutProgram(run shell.Run) bool {
 	return len(run.Args) > 0 && !strings.HasPrefix(run.Args[0], "-") && !KnownCommand(run.Args[0]) && !strings.Contains(run.Args[0], ".") &&
 		run.Args[0] != "create" && strings.Contains(run.Program, "-")
 }
 
-// otherShellLine takes note of a line that starts nothing of Redis, and reports whether it was typed into a shell.
+// otherShellLine handles a line that runs no program of Redis, and reports whether the line has a shell prompt. The user gets a note that the command was
+// skipped.
 func (r *textReader) otherShellLine(text string) bool {
 	prompt := shellPrompt.FindString(text)
 	if prompt == "" {
@@ -151,7 +152,7 @@ func (r *textReader) skipProgram(command string) {
 	r.Note(r.where(), "skipped: a shell command other than redis-cli or redis-server")
 }
 
-// run follows one program.
+// run adds to the session what one run of a program does, such as the commands of redis-cli or the start of a server.
 func (r *textReader) run(run shell.Run) {
 	kind := ""
 	if m := program.FindStringSubmatch(run.Program); m != nil {
@@ -168,18 +169,19 @@ func (r *textReader) run(run shell.Run) {
 		r.manage(strings.Fields("create :30001 :30002 :30003 :30004 :30005 :30006 --cluster-replicas 1"))
 	case kind != "":
 	case run.Program == "sleep" && len(run.Args) == 1:
-		d, _ := time.ParseDuration(strings.TrimSuffix(run.Args[0], "s") + "s") // any other time is not waited for
+		d, _ := time.ParseDuration(strings.TrimSuffix(run.Args[0], "s") + "s") // a time that does not parse adds no pause
 		r.pause += d
-	case run.Stdin.Redirected && !mentionsProgram(strings.Join(run.Args, " ")): // it filters the output of another
+	case run.Stdin.Redirected && !mentionsProgram(strings.Join(run.Args, " ")): // a filter in a pipeline, such as grep
 	default:
 		r.skipProgram(run.Program + " " + strings.Join(run.Args, " "))
 	}
 }
 
-// askedPort captures the port by which a line of CLUSTER NODES is selected.
+// askedPort captures the port with which a pipeline selects a line of CLUSTER NODES, as in "cluster nodes | grep 7001".
 var askedPort = lazyre.New(`\|.*?\b(\d{4,5})\b`)
 
-// substitute returns a name for the output of a command substitution.
+// substitute returns a placeholder for the output of a command substitution. If the output is a node's ID, as for $(redis-cli cluster myid), the
+// placeholder is like "<id-1>", and [Session.IDs] gets the node's address. Any other output is unknown, and ok is false.
 func (r *textReader) substitute(source string, runs []shell.Run) (output string, ok bool) {
 	if len(runs) > 0 && strings.HasSuffix(runs[0].Program, "-cli") {
 		in := parseInvocation(runs[0].Args)
@@ -224,7 +226,8 @@ func (r *textReader) startServer(run shell.Run) {
 	r.Add(&Action{Where: r.where(), Addr: in.addr(), Event: e})
 }
 
-// manage follows redis-cli --cluster.
+// manage reads a call of redis-cli --cluster or redis-trib.rb. words are its arguments, from the subcommand on. "create" becomes a listing, and "add-node"
+// becomes commands.
 func (r *textReader) manage(words []string) {
 	r.AboutCluster = true
 	var addrs []string

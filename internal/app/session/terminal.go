@@ -8,13 +8,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// terminal is a window in which somebody types. If the text names no terminals, one stands for all.
+// terminal is a window in which the report's author types. If the text names no terminals, all commands are typed in one.
 type terminal struct {
-	addr    string // of the node at its prompt
-	machine string // on which its redis-cli runs; empty if the text does not say
+	addr    string // the address of the node that its prompt shows
+	machine string // the host on which its redis-cli runs; empty if the text does not say
 	follows bool   // its redis-cli was started with -c, and has shown no prompt
 	bare    bool   // lines without a prompt are commands
-	raw     bool   // its redis-cli prints values without marks
+	raw     bool   // its redis-cli prints values without quotes, types or indexes (--raw)
 	open    []*client
 }
 
@@ -27,13 +27,14 @@ type client struct {
 	inMulti, subscribed bool
 }
 
-// terminals gives each prompt the connection that it belongs to.
+// terminals tracks the terminals of a report, and decides on which connection the command after each prompt is sent.
 type terminals struct {
 	current *terminal
 	byName  map[string]*terminal
 	named   bool // the text has named a terminal
 	clients int
-	// showsMulti is set if the text's redis-cli marks the prompt of a transaction, as it does since Redis 6.2.
+	// showsMulti is set if the text has a prompt with "(TX)", which redis-cli shows inside MULTI since Redis 6.2. A prompt without it then means that the
+	// client is not in a transaction.
 	showsMulti bool
 	// machines holds the machine on which a command was typed, where the text says it.
 	machines map[*Action]string
@@ -47,7 +48,7 @@ func newTerminals() terminals {
 const terminalWord = `(?:client|terminal|session|connection|window|shell|console|tab|redis-cli|cli)`
 
 var (
-	// numbered captures the name in "Client 2:", and counted the word in "then, in another terminal".
+	// numbered captures the number or letter in "Client 2:". counted captures a word such as "second" or "another" in "then, in another terminal".
 	numbered = lazyre.New(`(?i)(?:^\W*|\b(?:in|on|from|to|open|using|with) )` + terminalWord + `[ _#-]*(\d+|one|two|three|(?-i:[A-Z])|[a-d])\b`)
 	counted  = lazyre.New(
 		`(?i)(?:^\W*|\b(?:in|on|from|to|open|using|with) )(?:the |an? )?(first|original|second|third|another|other|new|separate|different) ` +
@@ -56,7 +57,7 @@ var (
 	clientPrompt = lazyre.New(`(?i)^(?:` + terminalWord + `|conn|c|t)[_-]?(\d|[a-d])$`)
 )
 
-// label follows a line that says which terminal comes next, and reports whether it is one.
+// label switches to the terminal that a line names, as "Terminal 2:" does, and reports whether the line names one.
 func (ts *terminals) label(text string) bool {
 	if m := numbered.FindStringSubmatch(text); m != nil && len(text) < 100 {
 		ts.switchTo(m[1])
@@ -109,7 +110,8 @@ func (ts *terminals) connect(t *terminal) *client {
 // quit closes the connection that a terminal used last.
 func (t *terminal) quit() { t.open = t.open[:max(0, len(t.open)-1)] }
 
-// clientAt returns the client that shows a prompt: the one that the terminal used last, of those that can.
+// clientAt returns the client on which a command was typed after the prompt p. It is the terminal's most recently used client that fits the prompt in its
+// node, its MULTI state and its subscriptions. If none fits, clientAt opens a new connection.
 func (ts *terminals) clientAt(p promptInfo, args []string) *client {
 	t, addr := ts.current, ParseAddress(ts.current.addr)
 	subscribes := strings.HasSuffix(strings.ToUpper(args[0]), "SUBSCRIBE")
@@ -117,7 +119,7 @@ func (ts *terminals) clientAt(p promptInfo, args []string) *client {
 		waits := c.update()
 		switch {
 		case c.addr != addr, c.machine != t.machine && addr.IP == LoopbackIP:
-		case waits && !ts.named: // it cannot type, so this is another window
+		case waits && !ts.named: // a blocked client cannot send a command, so this is another window
 		case ts.showsMulti && c.inMulti != p.inMulti, c.subscribed != p.subscribed && !subscribes:
 		default:
 			t.open = append(slices.Delete(t.open, i, i+1), c)
@@ -147,12 +149,13 @@ func (c *client) update() (waits bool) {
 // waiter is a blocked command for which the text has shown no answer.
 type waiter struct {
 	*Action
-	supply int // what had been written to its keys before it
+	supply int // how many elements had been written to its keys before it was sent
 	// interrupted is set if the text goes on with another client.
 	interrupted bool
 }
 
-// mergeRepeats removes the lines that repeat a blocked command only to show its answer, and gives that answer to the command.
+// mergeRepeats removes the lines that repeat a blocked command only to show its answer, and gives that answer to the original command. For example, a
+// report may show BLPOP, then an LPUSH by another client, and then the same BLPOP with its reply.
 func (r *textReader) mergeRepeats() {
 	if !slices.ContainsFunc(r.Actions, func(a *Action) bool { return a.Typed && a.MayBlock() }) {
 		return
@@ -206,17 +209,19 @@ func (r *textReader) mergeRepeats() {
 	r.Actions = kept
 }
 
-// repeated returns the index of the waiter that a command repeats, or -1. supply is what has been written to its keys so far.
+// repeated returns the index in waiting of the blocked command that a only repeats, or -1 if a is a new command. supply is how many elements have been
+// written to a's keys so far, and writtenLater is set if a later command writes more.
 func (r *textReader) repeated(a *Action, waiting []waiter, supply int, writtenLater bool) int {
 	if len(waiting) == 0 || a.Where == waiting[0].Where {
 		return -1
 	}
-	// A client cannot type while it waits.
+	// A blocked client cannot send a command, so the same command on the same connection may be a repeat.
 	own := slices.IndexFunc(waiting, func(w waiter) bool { return w.Conn == a.Conn })
 	if own >= 0 && waiting[own].interrupted && (!a.awaitsReply() || supply == waiting[own].supply) {
 		return own
 	}
-	// Another client would not get this answer: it did not wait in time, or the first have taken all that was written.
+	// The answer belongs to the first waiter if a new client could not have got it: the reply took time although the elements were already written and no
+	// more follow, or the waiters have taken all the elements.
 	fresh := supply - waiting[0].supply
 	if a.Succeeded() && a.Reply[0] != "(nil)" && a.Reply[0] != "QUEUED" && fresh > 0 && !writtenLater && (a.Took > 0 || fresh <= len(waiting)) {
 		return 0
@@ -227,7 +232,7 @@ func (r *textReader) repeated(a *Action, waiting []waiter, supply int, writtenLa
 	return -1
 }
 
-// supplies returns for how many blocked commands a command may write an element to a key.
+// supplies returns how many elements a command may add to a key, and so how many blocked commands it may wake. For example, it is 2 for "LPUSH k a b".
 func (a *Action) supplies() int {
 	switch {
 	case !a.Writes() || a.MayBlock() || a.Failure() != "":
@@ -240,7 +245,8 @@ func (a *Action) supplies() int {
 	return 1
 }
 
-// separateMachines replaces loopback with the name of the machine, where several machines use one port.
+// separateMachines replaces the loopback address with the machine's name if commands on several machines go to the same loopback port. For example,
+// 127.0.0.1:6379 on host1 and on host2 are two nodes.
 func (r *textReader) separateMachines() {
 	first, shared := map[Address]string{}, map[Address]bool{}
 	for _, a := range r.Actions {

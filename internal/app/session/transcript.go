@@ -24,10 +24,10 @@ var (
 		`^(?:(?:redis|valkey) )?(not connected|[\w.:/*<>\[\]%-]*?[\w>\]])(?:\[(\d+)\])?((?:\([\w ]+\))*) ?>(?:\s*(.*))$`)
 	hostAndPort = lazyre.New(`^\S*:\d{1,5}$|^/\S+\.sock(et)?$`)
 	redirection = lazyre.New(`^-> Redirected to slot \[(\d+)\] located at (\S+)`)
-	// crashReport matches the log of a server that has crashed, and aboutCrash the words of a person for that.
+	// crashReport matches the log of a server that has crashed, and aboutCrash the words with which a person describes a crash.
 	crashReport = lazyre.New(`BUG REPORT START|crashed by signal|ASSERTION FAILED|Guru Meditation|ERROR: \w+Sanitizer|Segmentation fault`)
 	aboutCrash  = lazyre.New(`(?i)crash|segfault|panic|\bdie[sd]\b`)
-	// remark matches what people write after a command, where it cannot be an argument.
+	// remark matches a comment that the report's author has written after a command, such as "<-- hangs", in a form that is not taken for an argument.
 	remark = lazyre.New(`\s+(<-+|<=+|←)\s.*$|\s+(#|//)\s+[^\s"'][^"']*$|\s\s+(#|//|--\s)[^"']+$`)
 )
 
@@ -48,8 +48,8 @@ type textReader struct {
 	monitor monitorReader
 	pause   time.Duration // how long the shell has slept since the last command
 
-	// wishRank is the rank of the heading if the text is in a section that says what should have happened, and otherwise zero. wished is
-	// set if that section is skipped.
+	// wishRank is the [rank] of the heading of the current section if that section is on the expected behavior, and otherwise zero. wished is set if that
+	// section is skipped, because commands precede it.
 	wishRank int
 	wished   bool
 }
@@ -99,7 +99,7 @@ func (s *Session) ReadText(data []byte) error {
 
 func (r *textReader) where() string { return r.lines[r.at].where() }
 
-// line reads the current line. plain says that it needs no prompt to be a command.
+// line reads the current line. monitored is set if the input is a MONITOR log, and plain if the line needs no prompt to be a command.
 func (r *textReader) line(l line, monitored, plain bool) error {
 	if m := monitorLine.FindStringSubmatch(l.text); m != nil {
 		r.monitored(m[1], m[2], m[3], monitored)
@@ -140,7 +140,7 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 	case r.output.take(l.text):
 	case reported.ErrorText(l.text) != "" && len(r.Actions) > 0 && r.Actions[len(r.Actions)-1].awaitsReply():
 		r.closeOutput()
-		a := r.Actions[len(r.Actions)-1] // a report's form has a section of its own for the result
+		a := r.Actions[len(r.Actions)-1] // a report's template often has the result in a separate section
 		a.Reply, a.Blocked = []string{l.text}, false
 	default:
 		follows := len(r.output.actions) > 0 && len(r.output.lines) == 0 && !wasGap && l.block > 0
@@ -159,7 +159,8 @@ func (r *textReader) listed(text string) bool {
 	return r.listing.Read(r.Session, r.where(), text, asked)
 }
 
-// redirected repeats the last command where redis-cli -c did, on a new connection.
+// redirected handles a "-> Redirected to slot" line of redis-cli -c. The last command gets a MOVED error as its reply, and is added again for the node at
+// addr. An interactive redis-cli stays connected to that node.
 func (r *textReader) redirected(slot, addr string) {
 	if len(r.output.actions) > 1 { // the case follows the redirects of these commands by itself
 		return
@@ -204,14 +205,15 @@ func isProse(text string) bool {
 	return capitalized && (len(fields) > 3 || strings.ContainsAny(text[len(text)-1:], ".:?!")) || strings.HasPrefix(text, "**")
 }
 
-// promptInfo is what a prompt shows. addr is empty for one that names no node, and terminal for one that names no client.
+// promptInfo is what a prompt shows. addr is empty if the prompt names no node. terminal is empty unless the prompt names a client, as "client1>" does.
 type promptInfo struct {
 	addr, terminal      string
 	db                  uint16
 	inMulti, subscribed bool
 }
 
-// cutPrompt splits a line that was typed into redis-cli. A prompt without an address only counts before a command.
+// cutPrompt splits a line that was typed into redis-cli into its prompt and the rest. A prompt that is only a name, such as "replica>", counts only if a
+// command follows it.
 func cutPrompt(l line) (p promptInfo, rest string, ok bool) {
 	var m []string
 	if strings.Contains(l.text, ">") {
@@ -247,7 +249,7 @@ func (r *textReader) typed(p promptInfo, text string) error {
 	return r.command(strings.TrimSuffix(text, "```"), p)
 }
 
-// maxCommandLines is over how many lines a quoted argument may continue.
+// maxCommandLines is the largest number of lines that one command may span, for example with a quoted argument that has line breaks.
 const maxCommandLines = 200
 
 // command adds what was typed on the current line.
@@ -307,7 +309,7 @@ func (r *textReader) send(args []string, p promptInfo) {
 		r.Note(r.where(), "the report leaves out commands here")
 		return
 	}
-	if !r.followed { // a redirect or another terminal may since have led elsewhere
+	if !r.followed { // a caption applies only once, because a redirect or another terminal may change the node afterwards
 		t.addr, r.followed = cmp.Or(r.nodeOf(""), t.addr), true
 	}
 	c := r.clientAt(p, args)
