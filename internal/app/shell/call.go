@@ -20,7 +20,7 @@ func (sh *Shell) call(c *syntax.CallExpr, s streams) error {
 	if err != nil || len(words) == 0 {
 		return err
 	}
-	if written := c.Args[0].Lit(); strings.HasSuffix(written, ".exe") { // a path of Windows, where a backslash is no escape
+	if written := c.Args[0].Lit(); strings.HasSuffix(written, ".exe") { // a Windows path, whose backslashes are not escapes
 		words[0] = written
 	}
 	if body := sh.functions[words[0]]; body != nil {
@@ -91,7 +91,7 @@ func ProgramName(path string) string {
 
 var echoOption = lazyre.New(`^-[neE]+$`)
 
-// builtIn returns the output of a command that only makes text.
+// builtIn returns the output of a command that only produces text, such as echo, printf or seq. known is false for any other command.
 func builtIn(r Run, in Input) (output string, known bool) {
 	switch args := r.Args; r.Program {
 	case "echo":
@@ -143,7 +143,8 @@ var Wrappers = []string{
 // wrapped matches the programs that are looked for among a wrapper's arguments.
 var wrapped = lazyre.New(`^((redis|valkey|keydb)-(cli|server)|sh|bash)$`)
 
-// valued are the options of wrappers that take a value and may precede the name of a machine.
+// valued are the options of wrappers that take a value. They are listed so that the value is not taken for the name of the machine, as "prod" might be in
+// "kubectl exec -n prod pod-0".
 var valued = []string{"-n", "--namespace", "-c", "--container", "-u", "--user", "-e", "--env", "-w", "-p", "-l"}
 
 // unwrap removes the wrappers before a program, and returns the machine on which they start it.
@@ -155,7 +156,7 @@ func unwrap(words []string) (inner []string, machine string) {
 	if at < 1 || !slices.Contains(Wrappers, ProgramName(words[0])) {
 		return words, ""
 	}
-	for at+1 < len(words) && wrapped.MatchString(ProgramName(words[at+1])) { // a container is named after the program
+	for at+1 < len(words) && wrapped.MatchString(ProgramName(words[at+1])) { // a container may be named like the program
 		at++
 	}
 	from := slices.IndexFunc(words[:at], func(w string) bool { return w == "exec" || w == "ssh" })

@@ -53,7 +53,8 @@ func (sh *Shell) loop(c *syntax.ForClause, s streams) error {
 	return err
 }
 
-// endsLoop reports whether the remaining rounds of a loop are left out. What follows the loop still runs, such as the reader of its pipe.
+// endsLoop reports whether a loop must stop early, because it has produced enough commands or reached a limit on steps or text. What follows the loop
+// still runs, such as the program that reads the loop's output from a pipe.
 func (sh *Shell) endsLoop(s streams) bool {
 	switch {
 	case sh.commands > sh.Room, s.out != nil && sh.commands+s.out.commands > sh.Room:
@@ -83,7 +84,7 @@ func (sh *Shell) fields(words []*syntax.Word) (list []string, err error) {
 	return list, nil
 }
 
-// values expands words. The numbers of a range are made only when they are read.
+// values expands words. The numbers of a range such as {1..1000000} are generated only as they are read, so a loop that stops early stays cheap.
 func (sh *Shell) values(words []*syntax.Word) (iter.Seq[string], error) {
 	var parts []iter.Seq[string]
 	for _, w := range words {
@@ -97,7 +98,7 @@ func (sh *Shell) values(words []*syntax.Word) (iter.Seq[string], error) {
 			if err != nil && len(list) == 0 {
 				return nil, fmt.Errorf("skipped: %w", err)
 			}
-			if err != nil { // the library expands only so many braces
+			if err != nil { // the library limits the size of a brace expansion
 				sh.Note(errTooLong.Error())
 				break
 			}
@@ -116,7 +117,7 @@ func (sh *Shell) values(words []*syntax.Word) (iter.Seq[string], error) {
 	}, nil
 }
 
-// numbers is a range of numbers, each padded with zeros to a width and put between two texts. The zero value is empty.
+// numbers is a range of numbers. Each is padded with zeros to width, and put between before and after, as in key:{01..10}:x. The zero value is empty.
 type numbers struct {
 	first, step, last int64
 	width             int
@@ -131,7 +132,7 @@ func (r numbers) all(yield func(string) bool) {
 	}
 }
 
-// lines returns what seq prints, up to one number more than a command can take.
+// lines returns what seq prints. It stops after maxSteps+1 numbers, which is one more than [Shell.fields] accepts, so that the cut is noticed there.
 func (r numbers) lines() string {
 	var b strings.Builder
 	count := 0
@@ -175,7 +176,7 @@ func (sh *Shell) rangeOf(w *syntax.Word) (r numbers, ok bool) {
 	if !ok || len(call.Args) == 0 || call.Args[0].Lit() != "seq" {
 		return r, false
 	}
-	// The trial leaves no trace, because a word that is no range is expanded again.
+	// Expand with a copy of the variables, so that side effects do not happen twice: a word that turns out not to be a range is expanded again.
 	args, err := expand.Fields(&expand.Config{Env: maps.Clone(sh.variables)}, call.Args[1:]...)
 	if err != nil {
 		return r, false

@@ -30,7 +30,7 @@ type Run struct {
 // Input is the standard input of a program. The zero value is the terminal.
 type Input struct {
 	Text string
-	// Redirected is set for any input but the terminal, and Unknown for that of a file or of another program.
+	// Redirected is set for any input but the terminal. Unknown is set if the input comes from a file or another program, so that Text does not have it.
 	Redirected, Unknown bool
 }
 
@@ -39,33 +39,34 @@ var ErrIncomplete = errors.New("the command is incomplete")
 
 // Shell keeps variables and functions from one line to the next.
 type Shell struct {
-	// Substitute returns the output of a command substitution, given its text and the programs that it starts. If ok is true, those
-	// programs are not reported.
+	// Substitute returns the output of a command substitution, given its source text and the programs that it starts. If ok is true, those programs are
+	// left out of the result of Read.
 	Substitute func(source string, runs []Run) (output string, ok bool)
-	// Note receives what could not be followed.
+	// Note receives a message about each part of the text that the shell skips or simplifies.
 	Note func(text string)
-	// Commands returns how many commands a run sends, at least.
+	// Commands returns a lower bound of the number of Redis commands that a run sends.
 	Commands func(Run) int
-	// Room is how many commands are wanted of a text. Loops end once there are more, and Read then sets Cut.
+	// Room is how many Redis commands the caller still wants from a text. Loops stop once the runs send more than that, and Read then sets Cut.
 	Room int
 	Cut  bool
 
 	variables variables
 	functions map[string]*syntax.Stmt
 	runs      []Run
-	commands  int // that the runs send
+	commands  int // the number of Redis commands that runs send
 	steps     int
 	size      int // of the words and the output so far, in bytes
 	depth     int
 	machine   string
 }
 
-// The loops of a line end after maxSteps statements, and the line after twice as many. It may nest maxDepth functions and shells.
+// These limits apply to each call of Read. Loops stop after maxSteps statements, and everything else after twice as many. Functions and "sh -c" may nest
+// maxDepth deep.
 const maxSteps, maxDepth = 250_000, 16
 
 var errTooLong = errors.New("the rest of a long loop was left out")
 
-// placeholder matches "<node-id>", which people write for a value. It is no redirection.
+// placeholder matches a word such as "<node-id>", which people write in place of a value. It must not be parsed as a redirection.
 var placeholder = lazyre.New(`<[\w-]+>`)
 
 // IsPlaceholder reports whether a word starts with a placeholder, such as "<port>".
@@ -73,7 +74,7 @@ func IsPlaceholder(word string) bool {
 	return strings.HasPrefix(word, "<") && placeholder.MatchString(word)
 }
 
-// The shell sees these private characters in place of the brackets of a placeholder.
+// These private-use characters replace the angle brackets of a placeholder while the text is parsed, so that the parser sees no redirection.
 const openBracket, closeBracket = "\uE000", "\uE001"
 
 var brackets = strings.NewReplacer(openBracket, "<", closeBracket, ">")
@@ -124,7 +125,7 @@ type streams struct {
 type output struct {
 	text    strings.Builder
 	unknown bool
-	// sent is set if each line becomes a command, and commands then counts them.
+	// sent is set if the output goes to a program that sends each line as a Redis command, as redis-cli does. commands then counts the lines.
 	sent     bool
 	commands int
 }
@@ -193,7 +194,8 @@ func (sh *Shell) binary(c *syntax.BinaryCmd, s streams) error {
 	return sh.statement(c.Y, streams{Input{Text: pipe.text.String(), Redirected: true, Unknown: pipe.unknown}, s.out})
 }
 
-// sendsLines reports whether a statement sends each line of its input as a command. It tries that on a copy of the shell.
+// sendsLines reports whether a statement sends each line of its input as a Redis command. To find out, it interprets the statement on a copy of the shell,
+// with two PINGs as input.
 func (sh *Shell) sendsLines(st *syntax.Stmt) bool {
 	trial := Shell{
 		Substitute: func(string, []Run) (string, bool) { return "", true }, Note: func(string) {}, Commands: sh.Commands,
@@ -265,18 +267,21 @@ func (sh *Shell) assign(list []*syntax.Assign) error {
 	return nil
 }
 
-// maxText is the size of the longest value of a variable or output of a command. Loops end once their line has expanded as much.
+// maxText is the size in bytes of the longest value of a variable or output of a command. Loops also stop once one call of Read has expanded that many
+// bytes in total.
 const maxText = 16 << 20
 
-// copiesPerExpansion is how many bytes are copied in the time that it takes to expand one.
+// copiesPerExpansion is how many bytes can be copied in the time that it takes to expand one. An assignment mostly copies, so its size is divided by this
+// before it counts against maxText.
 const copiesPerExpansion = 64
 
-// nameUnset gives a variable that the text has not set its own name as a value, because it stands for something that the report omits.
+// nameUnset gives a variable that the text uses but has not set its own name as its value, so $PORT expands to "$PORT". Such a variable stands for
+// something that the report omits. nameUnset is a callback for [syntax.Walk].
 func (sh *Shell) nameUnset(n syntax.Node) bool {
 	if p, ok := n.(*syntax.ParamExp); ok && p.Param != nil && p.Exp == nil && !sh.variables[p.Param.Value].IsSet() {
 		sh.variables.setString(p.Param.Value, "$"+p.Param.Value)
 	}
-	_, isSubstitution := n.(*syntax.CmdSubst) // it may set variables before it uses them
+	_, isSubstitution := n.(*syntax.CmdSubst) // not entered: it may set variables before it uses them
 	return !isSubstitution
 }
 
@@ -324,7 +329,7 @@ func (sh *Shell) substitute(w io.Writer, c *syntax.CmdSubst) error {
 type variables map[string]expand.Variable
 
 func (v variables) Get(name string) expand.Variable {
-	if user, ok := strings.CutPrefix(name, "HOME "); ok { // or the expansion of ~user would read this machine's accounts
+	if user, ok := strings.CutPrefix(name, "HOME "); ok { // otherwise expanding ~user would read the local user accounts
 		return expand.Variable{Set: true, Kind: expand.String, Str: "~" + user}
 	}
 	return v[name]
