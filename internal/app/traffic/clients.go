@@ -36,9 +36,11 @@ type direction struct {
 }
 
 const (
-	// maxConnections is how many connections are remembered. One that was forgotten continues as if the capture had started there.
+	// maxConnections is how many connections are tracked at once. If an evicted connection has more traffic, it is decoded as if the capture had started
+	// there.
 	maxConnections = 1 << 13
-	// maxPending is how many commands may wait for their replies, on all connections. A capture of one direction has no replies.
+	// maxPending is how many commands may wait for their replies, over all connections. Without a limit they would pile up in a capture of only one
+	// direction, which has no replies.
 	maxPending = 1 << 15
 )
 
@@ -61,7 +63,8 @@ func (cs *clients) decode(m capture.Message) []*Event {
 	}
 	if !cs.connections.Contains(f) && !cs.connections.Contains(f.reverse()) {
 		client := f
-		if cs.received[m.From] > cs.received[m.To] && !bytes.Contains(m.Bytes, []byte("\r\nREPLCONF\r\n")) { // its master sends it more
+		// The end that receives more commands is the server. A replica, which sends REPLCONF, is the client although its master sends it more.
+		if cs.received[m.From] > cs.received[m.To] && !bytes.Contains(m.Bytes, []byte("\r\nREPLCONF\r\n")) {
 			client = f.reverse()
 		}
 		cs.connections.Add(client, &connection{clients: cs})
@@ -75,8 +78,8 @@ func (cs *clients) decode(m capture.Message) []*Event {
 	return nil
 }
 
-// read adds a segment to one direction and returns what it completes. Bytes that cannot be read become an event with an error, and
-// decoding resumes with the next segment.
+// read adds a TCP segment to one direction, and returns the commands or replies that the segment completes. Bytes that cannot be parsed become an event
+// with an error, and decoding resumes with the next segment.
 func (c *connection) read(m capture.Message, d *direction) (events []*Event) {
 	d.buffer = append(d.buffer, m.Bytes...)
 	gap := m.Err

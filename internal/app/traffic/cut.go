@@ -10,13 +10,14 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// fieldEnd is the offset after each header field of the text form, as in fixtures/bus/offsets.txt. Other fields need the complete header.
+// fieldEnd has the offset at which each field ends in the header of a bus packet, by the field's name in the text form, as in fixtures/bus/offsets.txt. A
+// field that is not listed counts as captured only if the complete header is.
 var fieldEnd = map[string]int{
 	"ver": 10, "port": 12, "type": 14, "currentEpoch": 24, "configEpoch": 32, "offset": 40, "sender": 80, "slots": 2128,
 	"replicaof": 2168, "ip": 2214,
 }
 
-// Has reports whether the event is a packet of which the capture has this header field.
+// Has reports whether the event is a bus packet, and enough of it was captured to have this header field.
 func (e *Event) Has(field string) bool {
 	end, listed := fieldEnd[field]
 	if e.Packet != nil && e.Packet.Light {
@@ -25,13 +26,14 @@ func (e *Event) Has(field string) bool {
 	return e.Packet != nil && (len(e.Bytes) >= bus.HeaderLen || listed && len(e.Bytes) >= end)
 }
 
-// Dialect is that of a packet's sender.
+// Dialect returns the dialect of the bus protocol that a packet is in, such as Redis's or Valkey's.
 func (e *Event) Dialect() bus.Dialect { return bus.Detect(e.Bytes) }
 
 // IsCut reports whether the event is a packet that is shorter than it announces.
 func (e *Event) IsCut() bool { return e.Packet != nil && len(e.Bytes) < int(e.Packet.TotLen) }
 
-// parsePacket parses a packet in its dialect. Of one that was cut short it returns the header and the complete gossip entries.
+// parsePacket parses a packet in its dialect. If the packet was cut short, the result has only the header and the complete gossip entries. It is nil if
+// the bytes cannot be parsed.
 func parsePacket(b []byte) *bus.Packet {
 	if p, err := guard.Parse(bus.Detect(b), b); err == nil {
 		return p

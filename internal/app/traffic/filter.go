@@ -30,7 +30,7 @@ func (f Filter) Check() error {
 	return nil
 }
 
-// minIDPrefix is the length from which a number is taken for the start of an id and not for a port.
+// minIDPrefix is the number of digits from which a number is taken for the start of a node ID, and not for a port.
 const minIDPrefix = 6
 
 // Is reports whether name is the start of the node's id, its IP address, one of its ports, or both as IP:PORT.
@@ -63,7 +63,7 @@ func (f Filter) hasType(e *Event) bool {
 	return len(f.Types) == 0 || slices.ContainsFunc(f.Types, e.isType)
 }
 
-// isType takes a name that is both a packet type and a command, such as PING, for both.
+// isType reports whether an event has the type name; see [Filter]. A name that is both a packet type and a command, such as PING, matches both.
 func (e *Event) isType(name string) bool {
 	switch name = strings.ToUpper(name); {
 	case name == "BUS", name == "CLIENT":

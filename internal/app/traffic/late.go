@@ -7,16 +7,17 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// maxDelay is by how much a packet is thought to be overtaken on another link, where its epochs do not prove it.
+// maxDelay is for how long after a change a packet with the sender's previous state is taken to be a late one from another link. It matters only if the
+// epochs do not show which packet is older.
 const maxDelay = 2 * time.Second
 
 // sender follows what one node announces about itself. TCP keeps the order on a link, but a packet on one link can overtake an older one
 // on another.
 type sender struct {
 	last  *Event // the latest packet that was not late
-	links []flow // those that have carried the state of last
+	links []flow // the links that have carried a packet with the same state as last
 
-	// former is the last packet of the state before, and changed is when that state ended. former is nil before the first change.
+	// former is the last packet with the sender's previous state, and changed is when that state ended. former is nil before the first change.
 	former  *Event
 	changed time.Time
 }
@@ -43,7 +44,7 @@ func (s *sender) isLate(e *Event) bool {
 		return p.CurrentEpoch < last.CurrentEpoch
 	case slices.Contains(s.links, flowOf(&e.Message)):
 		return false
-	case last.ReplicaOf.IsZero() && !last.Slots.Empty() && p.ConfigEpoch < last.ConfigEpoch: // a master's slots go only to a higher epoch
+	case last.ReplicaOf.IsZero() && !last.Slots.Empty() && p.ConfigEpoch < last.ConfigEpoch: // a master with slots never lowers its config epoch
 		return true
 	}
 	return s.former != nil && sameState(s.former.Packet, p) && e.At.Sub(s.changed) < maxDelay

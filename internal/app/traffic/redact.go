@@ -76,7 +76,7 @@ func redactPacket(text string) string {
 	return rawPayload.ReplaceAllString(text, "${1}"+redacted)
 }
 
-// showsSecret reports whether the text of a packet has the internal secret, or raw bytes from where extensions are.
+// showsSecret reports whether the text of a packet has the internal secret, or may have it as raw bytes: the secret is in an extension, after the header.
 func showsSecret(e *Event, text string) bool {
 	return secretLine.MatchString(text) || len(e.Bytes) > bus.HeaderLen && rawLines.MatchString(text)
 }

@@ -16,7 +16,7 @@ type timeline struct {
 	senders   map[bus.ID]*sender
 	owners    [slot.Count]bus.ID // the latest node to claim each slot
 	opinions  map[[2]bus.ID]bus.NodeFlags
-	announced map[string]bool // packets that a node sends to all others are reported once
+	announced map[string]bool // a packet that a node sends to all others is reported only once
 	epoch     uint64          // the highest current epoch
 }
 
@@ -183,7 +183,7 @@ func (t *timeline) header(e, before *Event) (out []string) {
 	return out
 }
 
-// claim gives slots to a node and describes them by their previous owner.
+// claim records that a node now owns slots. It returns one line for each previous owner, such as "claims slots 0-99 from 1a2b3c4d".
 func (t *timeline) claim(id bus.ID, slots slot.Set) (out []string) {
 	from := map[bus.ID]*slot.Set{}
 	var order []bus.ID

@@ -18,7 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Event is a bus packet, a command or a reply. Other bytes have none of the three.
+// Event is a bus packet, a command or a reply. For any other bytes, Packet, Command and Reply are all nil.
 type Event struct {
 	capture.Message
 
@@ -29,7 +29,7 @@ type Event struct {
 
 	Command []string
 	Reply   *resp.Value
-	// Request is the command of a reply. It is nil if that is missing or uncertain.
+	// Request is the command that a reply answers. It is nil if the capture lacks that command, or if the pairing is uncertain.
 	Request *Event
 }
 
@@ -56,8 +56,8 @@ type Node struct {
 	Addr, Bus netip.AddrPort
 }
 
-// Read surveys a capture, raw packets or a hex dump of either. With an error it returns what came before it. The input must stay open
-// while the result is used.
+// Read makes a first pass over a capture, raw packets or a hex dump of either, to find the nodes. If it returns an error, the result still has the traffic
+// before the error. The input must stay open while the result is used.
 func Read(in *io.SectionReader) (*Traffic, error) {
 	t := &Traffic{
 		byID: map[bus.ID]*Node{}, senders: map[flow]bus.ID{}, listeners: map[netip.AddrPort]bus.ID{}, received: map[netip.AddrPort]int{},
@@ -222,7 +222,7 @@ func (t *Traffic) see(id bus.ID, ip netip.Addr, port, cport uint16) {
 	}
 }
 
-// identify names the ends of an event.
+// identify sets the Sender and the Receiver of an event, where the capture shows them.
 func (t *Traffic) identify(e *Event) {
 	if e.Has("sender") {
 		e.Sender = e.Packet.Sender
@@ -230,7 +230,7 @@ func (t *Traffic) identify(e *Event) {
 	if !e.From.IsValid() {
 		return
 	}
-	if e.Packet != nil && e.Packet.Light { // its sender is that of the link's other packets
+	if e.Packet != nil && e.Packet.Light { // a light header names no sender, so take it from the link's other packets
 		e.Sender = t.senders[flowOf(&e.Message)]
 	}
 	if e.Receiver = t.senders[flowOf(&e.Message).reverse()]; e.Receiver.IsZero() {
