@@ -56,8 +56,8 @@ type Search struct {
 	lines changedLines
 }
 
-// Begin returns the context in which to open the target. The lines that have changed since base get breakpoints; base may be nil. The caller
-// must close the search after the target.
+// Begin starts a search, and returns the context in which to open the target. The lines that have changed since base get breakpoints; base may be nil. The
+// caller must close the search after closing the target.
 func Begin(ctx context.Context, o Options, base *linecov.Base) (_ context.Context, _ *Search, err error) {
 	u, asked := &Search{Options: o}, o.Coverage || o.Since != ""
 	if !asked && base == nil {
