@@ -20,7 +20,8 @@ import (
 // withFields are the requests whose replies name the same fields on every new node of a build.
 var withFields = []string{"INFO", "CLUSTER INFO", "CLUSTER SHARDS", "CLIENT INFO", "HELLO", "MEMORY STATS", "ACL GETUSER default"}
 
-// Added starts a node of each build, and returns the names that only the target has. A table that either does not give has none.
+// Added starts a node of each build, and returns the commands, directives and reply fields that only the target has. If either build does not answer a
+// request, such as CONFIG GET *, that request contributes no names: otherwise all of the target's would look new.
 func Added(ctx context.Context, reference, target oracle.Driver) (added addition.Names) {
 	requests := append([]string{"COMMAND", "CONFIG GET *"}, withFields...)
 	old, now := repliesTo(ctx, reference, requests), repliesTo(ctx, target, requests)
@@ -38,14 +39,15 @@ func Added(ctx context.Context, reference, target oracle.Driver) (added addition
 	return added
 }
 
-// repliesTo returns the replies of a new node that are no errors. It gives up at the first that does not come.
+// repliesTo starts a node, sends each request on a new connection, and returns the replies by request, without the error replies. It stops at the first
+// request that gets no reply.
 func repliesTo(ctx context.Context, d oracle.Driver, requests []string) map[string]resp.Value {
 	ctx = register.Probing(ctx, "the probe of fields", func(ctx context.Context, d oracle.Driver) { repliesTo(ctx, d, requests) })
 	n, err := feature.Start(ctx, d, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
-		return nil // the cases report it
+		return nil // the cases will report that the server does not start
 	}
-	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
+	defer func() { _ = n.Stop() }() // the driver's Close reports a node that is left over
 	replies := map[string]resp.Value{}
 	for _, request := range requests {
 		conn, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, 5*time.Second))
@@ -65,7 +67,8 @@ func repliesTo(ctx context.Context, d oracle.Driver, requests []string) map[stri
 
 var fieldInText = lazyre.New(`(?:^|\s)([\w.-]+)[:=]`)
 
-// addFields adds the names in a text of name:value or name=value, or in pairs of names and values at any depth.
+// addFields adds the field names of a reply to names. A reply has them in text, as name:value (INFO) or name=value (CLIENT INFO), or in arrays of
+// alternating names and values, nested to any depth (MEMORY STATS).
 func addFields(names set, v resp.Value) {
 	for _, m := range fieldInText.FindAllStringSubmatch(string(v.Str), -1) {
 		names[m[1]] = true

@@ -14,8 +14,11 @@ var (
 	between     = lazyre.New(`between (-?\d+) and (\d+)`)
 )
 
-// boundsOf returns the smallest and the largest value of each numeric directive. A server names them when it refuses a value beyond them.
-// One of the two that it is asked for parses as a number, and the other as a size. If it takes the latter, that is the largest.
+// boundsOf returns the smallest and the largest value of each numeric directive that is safe to set. listed is the reply to CONFIG GET *.
+//
+// A server names both bounds when it refuses a value that is out of range: "argument must be between 1 and 64". The value must parse first, so boundsOf
+// tries two: the smallest int64, which parses as an integer, and the largest uint64, which parses as a memory size. If neither reply names the bounds and
+// the server accepts the largest uint64, the range is taken to be from 0 to that value. The directive is then set back to its original value.
 func boundsOf(do session, listed resp.Value) map[string][]string {
 	const leastSigned, mostUnsigned = "-9223372036854775808", "18446744073709551615"
 	bounds, values := map[string][]string{}, members(listed)

@@ -15,12 +15,12 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// This file finds out what no table lists, from a server that is discarded afterwards.
+// This file finds out by trial what COMMAND and CONFIG GET do not list. The trials run on a node that is discarded afterwards.
 
-// session sends commands on a new connection. A reply that does not come is zero, and so are all after it.
+// session sends commands on a new connection, and returns one reply for each. If a command gets no reply, its reply and all later ones are the zero Value.
 type session func(commands ...[]string) []resp.Value
 
-// maxSilences is how often a server may leave a session without a reply. It is then asked no more.
+// maxSilences is how many sessions may time out on one server. After that, a session sends nothing and returns zero replies at once.
 const maxSilences = 3
 
 func sessionOf(ctx context.Context, n oracle.Node) session {
@@ -46,7 +46,8 @@ func sessionOf(ctx context.Context, n oracle.Node) session {
 
 var bullet = lazyre.New(`^\s+\* ([A-Z][A-Z-]+)$`)
 
-// hintsOf returns the words that HELP lists below each subcommand.
+// hintsOf returns the keywords that a HELP reply lists as bullets below each subcommand: the lines with only a star and one word in capitals. The keys
+// are the names of the subcommands, such as "client|kill".
 func hintsOf(do session, catalog calls.Catalog) map[string][]string {
 	hints := map[string][]string{}
 	for _, command := range catalog.Names() {
@@ -67,13 +68,14 @@ func hintsOf(do session, catalog calls.Catalog) map[string][]string {
 }
 
 var (
-	// plainCall matches the calls that the name of a column can hold.
+	// plainCall matches the calls that have no special characters, so that they can be part of the name of a sheet's column.
 	plainCall = lazyre.New(`^[\w .-]+$`)
 	// traffic matches the fields of CLIENT INFO that any command changes.
 	traffic = lazyre.New(`^(age|idle|cmd|events|rb[sp]|o[bl]l|(tot|qbuf|argv|avg|read|io)[\w-]*|[\w-]*mem)=`)
 )
 
-// modesOf returns a call for each state into which one command can bring a connection, as CLIENT INFO shows it.
+// modesOf returns one call for each mode of a connection, such as "CLIENT NO-EVICT ON". A mode is a state that a single command without keys sets, and
+// that CLIENT INFO shows. If several calls change CLIENT INFO in the same way, only the first is returned.
 func modesOf(do session, t tables) (modes []string) {
 	info, seen := []string{"CLIENT", "INFO"}, map[string]bool{"": true}
 	for _, name := range t.catalog.Names() {
@@ -87,7 +89,7 @@ func modesOf(do session, t tables) (modes []string) {
 		}
 		for _, call := range r.Calls[:r.Options] {
 			if strings.HasSuffix(r.Name, "SUBSCRIBE") {
-				call = call[:min(2, len(call))] // each channel has a reply
+				call = call[:min(2, len(call))] // keep one channel, because the server sends a reply for each
 			}
 			if !plainCall.MatchString(strings.Join(call, " ")) {
 				continue

@@ -10,10 +10,11 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// CONFIG GET * leaves out the directives that a server hides, but it answers for each by name. The names are among its program's strings.
+// CONFIG GET * leaves out a server's hidden directives, but CONFIG GET NAME returns each of them. This file guesses their names from the string constants
+// in the server's executable.
 
-// askBoth returns the tables of two builds. Each is asked for the names in both programs, so it is enough if one of them can be read.
-// ok is false if slotdiff does not start one of them, or if neither lists its commands.
+// askBoth returns the tables of two builds. Each build is asked for the names that were guessed from both executables, so it is enough if one executable
+// can be read. ok is false if slotdiff does not start both builds itself, or if neither lists its commands.
 func askBoth(ctx context.Context, builds [2]oracle.Driver) (both [2]tables, ok bool) {
 	if !startsBoth(builds) {
 		return both, false
@@ -32,7 +33,7 @@ func startsBoth(builds [2]oracle.Driver) bool {
 	return builds[0].Capabilities().Has(oracle.CapFresh) && builds[1].Capabilities().Has(oracle.CapFresh)
 }
 
-// hiddenNames returns the names that may be directives of the programs on some servers' command lines.
+// hiddenNames returns guesses for the names of hidden directives: the hyphenated strings in each executable on the servers' command lines.
 func hiddenNames(servers ...oracle.Driver) (names []string) {
 	for _, d := range servers {
 		for _, word := range d.Identity().Argv {
@@ -54,12 +55,12 @@ func compoundNames(path string) []string {
 	defer f.Close()
 	var constants []byte
 	if section := f.Section(".rodata"); section != nil {
-		constants, _ = section.Data() // what cannot be read has no names
+		constants, _ = section.Data() // a section that cannot be read yields no names
 	}
 	return slices.DeleteFunc(strings.Split(string(constants), "\x00"), func(s string) bool { return !compoundName.MatchString(s) })
 }
 
-// addHidden adds the guesses that the server knows to its listed directives.
+// addHidden sends CONFIG GET for each guessed name that the listing lacks, and adds the names that the server knows, with their values.
 func (l *listing) addHidden(do session, guesses []string) {
 	var questions [][]string
 	for _, name := range guesses {

@@ -9,7 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// AddToHistories lets an engine draw histories from the commands and encoding limits that both servers list, unless one does not say.
+// AddToHistories lets an engine generate its histories from the commands and the encoding limits (such as hash-max-listpack-entries) that both servers
+// list. It does nothing unless slotdiff starts both servers itself, and both list their commands.
 func AddToHistories(ctx context.Context, e *cases.Engine, servers [2]oracle.Driver, lacks feature.Set) {
 	var both [2]tables
 	for i, d := range servers {

@@ -35,9 +35,9 @@ since:    4
 deadline: 3m
 `
 
-// Sheets returns the cases that send what either of two builds lists. It does not matter which of them is which. lacks has the features
-// that one lacks, and predated the checks that are newer than the baseline. There are no cases for a server that slotdiff does not start,
-// or if neither lists its commands.
+// Sheets returns the cases that send the commands and directives which either of two builds lists. The order of the builds does not matter. lacks has the
+// features that at least one build lacks, and predated has the checks that are newer than the baseline. There are no cases if slotdiff does not start both
+// builds itself, or if neither lists its commands.
 func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, predated checks.Set) (cases []*scenario.Case, err error) {
 	both, ok := askBoth(ctx, builds)
 	if !ok {
@@ -50,7 +50,7 @@ func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, pre
 			if err != nil {
 				return nil, fmt.Errorf("making %s from the tables of the servers: %w", t.Name, err)
 			}
-			for slices.ContainsFunc(cases, func(o *scenario.Case) bool { return o.Path == c.Path }) { // a-b and a_b are named alike
+			for slices.ContainsFunc(cases, func(o *scenario.Case) bool { return o.Path == c.Path }) { // a-b and a_b get the same name
 				c.Path = c.Name() + "_" + scenario.Ext
 			}
 			cases = append(cases, c)
@@ -66,7 +66,8 @@ func namesOf(both [2]tables) []string {
 	return slices.Compact(names)
 }
 
-// kindsOf returns the rows of each kind that the templates name.
+// kindsOf returns the sets of rows that the templates refer to, by the name of the set. For example, the step "a row keyed" in a template stands for all
+// rows in the set "keyed".
 func kindsOf(both [2]tables) map[string][]*matrix.Row {
 	kinds := map[string][]*matrix.Row{"text": textRows(both)}
 	addWrongKinds(kinds, both)
@@ -90,7 +91,7 @@ func kindsOf(both [2]tables) map[string][]*matrix.Row {
 			}
 		}
 		if kind == calls.KindAdmin {
-			r.Calls = slices.Concat(long.Calls, r.Calls) // they name slots of their own, which later calls may have taken away
+			r.Calls = slices.Concat(long.Calls, r.Calls) // the long calls go first: later calls may take away the slots that they name
 			r.Options += long.Options
 		}
 		add(kind, r, true)
@@ -110,7 +111,8 @@ func kindsOf(both [2]tables) map[string][]*matrix.Row {
 	return kinds
 }
 
-// rowsOf is [calls.Catalog.PairRows] with the calls of both builds. Where they disagree about the kind, the more careful one counts.
+// rowsOf is [calls.Catalog.PairRows] with the calls of both builds merged. If the builds put the command in different kinds, only the rows of the kind
+// that is sent with more caution are used. care lists the kinds from the least to the most cautious.
 func rowsOf(name string, both [2]tables) (kind string, r, long *matrix.Row) {
 	care := []string{calls.KindKeyless, calls.KindKeyed, calls.KindReport, calls.KindAdmin, calls.KindExit, calls.KindHeld}
 	for _, t := range both {
@@ -128,7 +130,7 @@ func rowsOf(name string, both [2]tables) (kind string, r, long *matrix.Row) {
 	return kind, r, long
 }
 
-// union returns a row with the calls of two, in an order that does not depend on which is first.
+// union returns a row with the calls of both a and b, without duplicates. Swapping a and b does not change the order of the calls.
 func union(a, b *matrix.Row) *matrix.Row {
 	if slices.CompareFunc(a.Calls, b.Calls, slices.Compare) > 0 {
 		a, b = b, a
@@ -148,7 +150,7 @@ func union(a, b *matrix.Row) *matrix.Row {
 	return &out
 }
 
-// only returns a row with one of its calls.
+// only returns a copy of r that has only the call at index.
 func only(r *matrix.Row, index int) *matrix.Row {
 	out := *r
 	out.Calls, out.Options = r.Calls[index:index+1], 1
@@ -158,9 +160,9 @@ func only(r *matrix.Row, index int) *matrix.Row {
 // variant is one of the sheets that a template stands for.
 type variant struct {
 	this []*matrix.Row
-	// texts replace {{KEY}}. A missing one is empty.
+	// texts has the text that replaces each {{KEY}} in the template. A key that is missing is replaced with nothing.
 	texts map[string]string
-	// since, if not zero, replaces that of the header.
+	// since is the first version of the baseline format that knows the sheet. It applies only if it is above the "since" in the case's header.
 	since int
 }
 
@@ -170,13 +172,14 @@ func named(name string, this ...*matrix.Row) variant {
 	return variant{this: this, texts: map[string]string{"name": notInName.ReplaceAllString(strings.ToLower(name), "_")}}
 }
 
-// forPuppets is what the sheets need that start a node among puppets.
+// forPuppets has the features that a server needs for the sheets that start a node among puppets.
 const forPuppets = feature.Bus | feature.NodesConf | feature.RedisConf | feature.Replication | feature.PubSub
 
 // ofClients matches the commands whose answers do not depend on the cluster, so that one node is enough.
 var ofClients = lazyre.New(`^(CLIENT|COMMANDLOG|LATENCY|MODULE|SCRIPT|SLOWLOG) `)
 
-// variantsOf returns the sheets of a template. There are none if the builds lack what it is about.
+// variantsOf returns the sheets to generate from a template. There are none if the builds lack what the template tests, such as a command for atomic slot
+// migration.
 func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Row, lacks feature.Set) (out []variant) {
 	family := strings.TrimSuffix(t.Name, "_{{name}}")
 	if own, ok := effectVariants(family, both, lacks); ok {
@@ -237,7 +240,8 @@ func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Ro
 	return out
 }
 
-// reportGroup names the sheet of a report. A sheet whose answers vary is repeated, so what is long or may vary is kept apart.
+// reportGroup returns the name of the sheet that gets the row of a reporting command, such as INFO. A whole sheet is run again if one of its answers
+// varies, so the long answers ("tables") and the answers that may vary ("measures") are kept in sheets of their own.
 func reportGroup(r *matrix.Row) string {
 	switch container, _, _ := strings.Cut(r.Name, " "); {
 	case strings.HasSuffix(r.Name, " HELP"), container == "COMMAND", container == "CONFIG":
@@ -250,7 +254,8 @@ func reportGroup(r *matrix.Row) string {
 
 var mark, modesMark = lazyre.New(`\{\{[^}]+\}\}`), lazyre.New(`\{\{modes (\S+)\}\}`)
 
-// modeColumns returns a situation as it is, and after the command of each mode.
+// modeColumns returns the arguments of a "columns" step. Column A is the given situation, such as "own+resp3+plain". Each further column, up to Z, is the
+// same situation after the call that sets one mode of the connection (see [modesOf]).
 func modeColumns(situation string, both [2]tables) string {
 	modes := slices.Compact(slices.Sorted(slices.Values(slices.Concat(both[0].modes, both[1].modes))))
 	words := []string{"A=" + situation}
@@ -273,5 +278,5 @@ func (v variant) sheet(t matrix.Template, kinds map[string][]*matrix.Row) (*scen
 		return nil, err
 	}
 	c.Header.Since = max(c.Header.Since, v.since)
-	return c.Reparse() // the rows get their lines
+	return c.Reparse() // parsing gives the generated rows their line numbers
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
-// Unreached returns the new commands and directives of the target that it has accepted in no step. One that it only refused was not reached.
+// Unreached returns the commands and directives that are new in the target, and that the target has not accepted in any step. A name that was sent, but
+// always got an error, counts as not reached.
 func Unreached(found *evidence.Untested, results []*verdict.Result) (names []string) {
 	commands, directives := set{}, set{}
 	for st, lines := range answered(results) {
@@ -37,7 +38,7 @@ func answered(results []*verdict.Result) iter.Seq2[*scenario.Step, []string] {
 	}
 }
 
-// stepOf returns the step that a result names by its text, without the conditions.
+// stepOf parses the text of a step, as a result has it. It drops leading conditions, such as "[debug]".
 func stepOf(text string) *scenario.Step {
 	lines := strings.Split(text, "\n")
 	first := lines[0]
@@ -45,6 +46,6 @@ func stepOf(text string) *scenario.Step {
 		_, first, _ = strings.Cut(first, " ")
 	}
 	actor, rest, _ := strings.Cut(first, " ")
-	words, _, _ := scenario.ParseWords(rest) // a check of the harness's has none
+	words, _, _ := scenario.ParseWords(rest) // a check by the harness has no words
 	return &scenario.Step{Actor: actor, Words: words, Input: lines[1:]}
 }

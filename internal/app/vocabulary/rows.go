@@ -40,7 +40,7 @@ func Extend(ctx context.Context, reference, target oracle.Driver, cases []*scena
 	return cases
 }
 
-// endsInRow reports whether rows can be added to a case. A user's own file runs as it is.
+// endsInRow reports whether rows can be added to a case, which requires that its last step is a row. A case from a user's own file is never extended.
 func endsInRow(c *scenario.Case) bool {
 	steps := c.StepList()
 	return !c.Loose && len(steps) > 0 && matrix.IsRow(steps[len(steps)-1])

@@ -16,10 +16,12 @@ var (
 	format5StartText string
 )
 
-// usedFormat is the first format of baselines that has the state of package used.
+// usedFormat is the first version of the baseline format in which sheets start on a node that looks as if it has been in use. Package used has the
+// commands that give a node that state.
 const usedFormat = 6
 
-// startOf returns the shared steps that give a sheet's node its state.
+// startOf returns the steps, shared by all templates, that set up a sheet's node. The preload step is told to leave out the commands that either build
+// lacks. With a baseline older than [usedFormat], the steps are those of format 5, which preload nothing from package used.
 func startOf(both [2]tables, predated checks.Set) string {
 	if predated.Has(checks.UsedState) {
 		return format5StartText

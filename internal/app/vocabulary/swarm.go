@@ -10,7 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// ForSwarm returns what each server says about itself, for fuzz swarm. One that lists no commands gets those of Redis 8.6.
+// ForSwarm returns the commands, directives and connection modes of each server, for fuzz swarm. A server that lists no commands is assumed to have the
+// commands of Redis 8.6.
 func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*swarm.Server) {
 	guesses := append(hiddenNames(drivers...), "rdb-key-save-delay", "key-load-delay", "loading-process-events-interval-bytes")
 	for _, d := range drivers {
@@ -31,7 +32,8 @@ func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*swarm.S
 	return servers
 }
 
-// ForSwarmAlone is [ForSwarm] with each server's damaged payloads. It is for a campaign without a reference, which cannot run the sheets that have them.
+// ForSwarmAlone is [ForSwarm], and adds damaged copies of each server's DUMP payloads. It is for a campaign without a reference, which cannot run the
+// sheets that otherwise send such payloads.
 func ForSwarmAlone(ctx context.Context, drivers ...oracle.Driver) []*swarm.Server {
 	servers := ForSwarm(ctx, drivers...)
 	for _, s := range servers {

@@ -14,9 +14,11 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// ForSweep returns the [Sheets] as the sweep draws them. Its own mixtures take the place of the fixed ones. They start without the
-// state of package used, so that a seed and a baseline of the sweep mean the same in every format that lacks wrong.txt.
-// The first build is the reference, and predated has the checks that are newer than the baseline.
+// ForSweep returns the [Sheets] in the form that fuzz sweep picks from. The fixed mixtures of directive values (see [mixtures]) are left out, because the
+// sweep makes its own. The sheets always start with the steps of format 5, without the preloaded state of package used. That way a seed and a baseline of
+// the sweep mean the same in every baseline format before [wrongFormat].
+//
+// builds[0] is the reference, and predated has the checks that are newer than the baseline.
 func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, predated checks.Set) (m sweep.Matrix) {
 	both, ok := askBoth(ctx, builds)
 	if !ok {
@@ -47,7 +49,8 @@ func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, p
 	return m
 }
 
-// mixed returns a variant in which each choice has the position with an index.
+// mixed returns a copy of v that sets each directive choices[i] to its value with the index at[i]. A directive is not set if that value is its default in
+// both builds.
 func (v variant) mixed(both [2]tables, choices []sweep.Choice, at []int) variant {
 	own := variant{texts: maps.Clone(v.texts)}
 	own.texts["name"], own.texts["at start"], own.texts["set"] = "mix", "", ""
@@ -59,7 +62,8 @@ func (v variant) mixed(both [2]tables, choices []sweep.Choice, at []int) variant
 	return own
 }
 
-// sharedChoices returns the choices that both builds have, with the positions that both have. The others have sheets of their own.
+// sharedChoices returns the directives that the sweep may mix: each [choice] for which the builds have at least two values in common, with those values. A
+// value that only one build has is left to [directiveVariants], which gives it a sheet of its own.
 func sharedChoices(both [2]tables, lacks feature.Set) (out []sweep.Choice) {
 	for _, name := range slices.Sorted(maps.Keys(both[0].choices)) {
 		a, b := both[0].choices[name], both[1].choices[name]

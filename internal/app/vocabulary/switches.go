@@ -14,25 +14,28 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// choice is a directive that has a few positions.
+// choice is a directive that takes one of a few values, such as yes or no. standard is its value on a new node, and others are the rest.
 type choice struct {
 	standard string
 	others   []string
-	// atStart is set if CONFIG SET cannot change it.
+	// atStart is set if the directive must be given when the node starts, because CONFIG SET cannot change it.
 	atStart bool
 }
 
 var (
 	word      = lazyre.New(`^[a-z][a-z-]*$`)
 	positions = lazyre.New(`one of the following: ([a-z, -]+)$`)
-	// ofProcess matches the directives by which the harness starts a node and reads its log.
+	// ofProcess matches the directives that the harness relies on to start a node and to read its log, so they must keep their values.
 	ofProcess = lazyre.New(`^(cluster.enabled|daemonize|supervised)$|^(crash|log|syslog|enable)[-_]`)
 )
 
 const ioThreads = "io-threads"
 
-// choicesOf returns the switches and choices of a server. It names their positions when it refuses another. Of the directives that the
-// matrix holds back, the append-only file and the threads stay in the node's directory and process, and are tried too.
+// choicesOf returns a server's directives that take yes or no, or one of a list of words. listed is the reply to CONFIG GET *. To learn the list,
+// choicesOf sets the invalid value "?", and reads the error: "must be one of the following: always, everysec, no".
+//
+// Directives that package matrix considers unsafe to set are left out, except appendonly and io-threads. Those two affect nothing outside the node's own
+// directory and process.
 func choicesOf(do session, listed resp.Value) map[string]choice {
 	out, values := map[string]choice{}, members(listed)
 	for name := range values {
@@ -59,11 +62,13 @@ func choicesOf(do session, listed resp.Value) map[string]choice {
 	return out
 }
 
-// mixtures is how many sheets share the choices that both builds have alike. Each further position gets a sheet of its own.
+// mixtures is the number of sheets that each set many directives at once to values other than their defaults. They cover the directives that have the same
+// values in both builds. If a directive has more such values than there are mixtures, each further value gets a sheet of its own.
 const mixtures = 8
 
-// directiveVariants returns the mixtures, and a sheet for each position of a choice in which the builds differ. A name alone decides in
-// which mixtures it is, so a new directive changes no other.
+// directiveVariants returns the [mixtures] first, and then the sheets that set a single directive. If the builds differ in a directive's default or in its
+// values, each value other than the default gets such a sheet. A hash of a directive's name decides which mixtures set the directive, so a new directive
+// does not move the others.
 func directiveVariants(both [2]tables, lacks feature.Set) (out []variant) {
 	for i := range mixtures {
 		out = append(out, named("mix "+strconv.Itoa(i+1)))
@@ -91,12 +96,13 @@ func directiveVariants(both [2]tables, lacks feature.Set) (out []variant) {
 			out = append(out, v)
 		}
 		family := name
-		if strings.HasPrefix(name, ioThreads) { // the switches of the threads do nothing without them
+		if strings.HasPrefix(name, ioThreads) { // settings such as io-threads-do-reads have no effect without io-threads
 			family = ioThreads
 		}
 		hash := int(crc32.ChecksumIEEE([]byte(family)) >> 1)
 		for i := range mixtures {
-			// Each position has one mixture for sure, and a choice about half of the others. Threads spin, so they get no more.
+			// Each value is set in at least one mixture, and the directive is also set in about half of the remaining mixtures. The io-threads directives
+			// get no such extra mixtures, because I/O threads busy-wait.
 			if at := (hash + i) % mixtures; at < len(a.others) || hash>>(8+i)&1 == 1 && family != ioThreads {
 				out[i].set(name, a.others[at%len(a.others)], atStart)
 			}
@@ -115,7 +121,8 @@ func (v variant) set(name, value string, atStart bool) {
 	}
 }
 
-// harmless returns the directives of both builds that name no address, file or trait of the machine.
+// harmless returns the sorted names of the directives, of either build, that are safe to set. It leaves out those that [matrix.Directive] holds back, for
+// example because they name an address or a file, or depend on the machine.
 func harmless(both [2]tables) []string {
 	names := set{}
 	maps.Copy(names, both[0].directives.names)
@@ -127,7 +134,7 @@ func harmless(both [2]tables) []string {
 
 var numberOrSwitch = lazyre.New(`^(-?\d+|yes|no)$`)
 
-// textRows returns a row for each directive that may take a text.
+// textRows returns a row of awkward strings for each harmless directive that may take a string: its value is not a number, yes or no in either build.
 func textRows(both [2]tables) (rows []*matrix.Row) {
 	a, b := members(both[0].directives.reply), members(both[1].directives.reply)
 	for _, name := range harmless(both) {
@@ -138,9 +145,10 @@ func textRows(both [2]tables) (rows []*matrix.Row) {
 	return rows
 }
 
-// migration is a server's own way to migrate a slot.
+// migration has the commands of a server's atomic slot migration, which differ between Redis and Valkey.
 type migration struct {
-	// withPuppet makes node a begin one with p, and toB is the step that moves slot 3168 from a to b.
+	// withPuppet is the command with which node a starts a migration to or from the puppet p. toB is the step that migrates slot 3168 from node a to node
+	// b.
 	withPuppet, toB string
 }
 
@@ -149,7 +157,7 @@ var migrations = map[string]*migration{
 	"cluster|migration":    {"CLUSTER MIGRATION IMPORT 11298 11298", "b CLUSTER MIGRATION IMPORT 3168 3168"},
 }
 
-// migrationOf returns the way that both builds have, or nil.
+// migrationOf returns the kind of atomic slot migration that both builds support, or nil.
 func migrationOf(both [2]tables) *migration {
 	for _, name := range slices.Sorted(maps.Keys(migrations)) {
 		if both[0].catalog.Info(name) != nil && both[1].catalog.Info(name) != nil {
@@ -159,8 +167,9 @@ func migrationOf(both [2]tables) *migration {
 	return nil
 }
 
-// steps migrate slot 3168 from a to b. The snapshot is slow, and meets writes whose replies depend on when it ends. They change no value,
-// and are not read.
+// steps returns the steps that migrate slot 3168 from node a to node b. If m is nil, that is a single handover step. Otherwise the migration's snapshot is
+// slowed down, so that writes to the slot arrive while it runs. The replies to those writes depend on when the migration ends, so they are not read. All
+// writes set one key to the same value, so the data does not depend on how many succeed.
 func (m *migration) steps() string {
 	if m == nil {
 		return "a handover b slot=3168\n----\n"
@@ -169,7 +178,8 @@ func (m *migration) steps() string {
 	return "a CONFIG SET rdb-key-save-delay 3000\n----\n\n" + m.toB + "\n----\n\n" + strings.Repeat(writes, 4) + "a CONFIG SET rdb-key-save-delay 0\n----\n"
 }
 
-// switchEach returns steps that give each choice of the cluster each position, and look at the node at once.
+// switchEach returns steps that set each cluster* directive that is a [choice] to each of its values in turn. Right after each change, they read the
+// cluster's state, the slot map and a key.
 func switchEach(both [2]tables) (steps string) {
 	const look = "a CLUSTER INFO | cluster_state\n----\n\na CLUSTER SLOTS\n----\n\na GET {a}foreign\n----\n\n"
 	for _, name := range slices.Sorted(maps.Keys(both[0].choices)) {
@@ -186,7 +196,8 @@ func switchEach(both [2]tables) (steps string) {
 
 var number = lazyre.New(`^-?\d+$`)
 
-// boundVariants returns a sheet for each bound, in which node r has it for every number of the cluster that accepts it.
+// boundVariants returns two sheets. One tries to set every numeric cluster* directive of node r to 0, and the other to 2147483647. A directive that
+// refuses the value keeps its old one.
 func boundVariants(both [2]tables) (out []variant) {
 	a, b := members(both[0].directives.reply), members(both[1].directives.reply)
 	for _, bound := range []string{"0", "2147483647"} {

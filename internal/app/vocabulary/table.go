@@ -10,9 +10,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// This file reads the replies to COMMAND and COMMAND DOCS in RESP2. It keeps what calls are enumerated from, and skips what is malformed.
+// This file parses the replies to COMMAND and COMMAND DOCS in RESP2. It keeps the fields that are needed to enumerate a command's calls, and skips
+// malformed entries.
 
-// plainName matches the names that a step can have.
+// plainName matches the names of commands and directives that are plain enough to be written in a step, such as "config|get".
 var plainName = lazyre.New(`^[A-Za-z][\w.-]{0,63}(\|[A-Za-z][\w.-]{0,63})?$`)
 
 // The indexes in an entry of COMMAND. The last three exist since Redis 7.
@@ -46,7 +47,8 @@ func readTable(entries []resp.Value) (table []commands.Info) {
 	return table
 }
 
-// withAdmins marks the operator's commands in a table that marks none: those of Redis, and any unknown command without keys.
+// withAdmins adds the "admin" flag to a command table in which no command has it. A command gets the flag if it has it in Redis's recorded table, or if
+// Redis does not know the command and it takes no keys.
 func withAdmins(table []commands.Info) []commands.Info {
 	isAdmin := func(c commands.Info) bool { return slices.Contains(c.Flags, "admin") }
 	if slices.ContainsFunc(table, isAdmin) {
@@ -118,7 +120,8 @@ func readDocs(byName resp.Value) (docs []commands.Doc) {
 	return docs
 }
 
-// maxDepth and maxArguments limit a tree of arguments, so that its calls can be enumerated. Redis has 4 and 11.
+// maxDepth limits the nesting of a command's arguments, and maxArguments their number on one level, so that the command's calls can be enumerated. Redis's
+// own commands reach a depth of 4, and 11 arguments.
 const maxDepth, maxArguments = 5, 24
 
 func readArguments(list resp.Value, depth int) (args []commands.Arg) {

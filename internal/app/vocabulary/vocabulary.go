@@ -1,9 +1,9 @@
-// Package vocabulary asks servers for their commands and directives, and finds those that are new against the reference or that no case
-// uses. It adds those of the live servers to the matrix, and makes the sheets for two builds. It runs no case.
+// Package vocabulary asks servers for their commands and directives, and finds those that the reference lacks or that no case uses. It adds rows for the
+// commands and directives of live servers to the recorded sheets, and generates the sheets that compare two builds. It runs no case.
 //
-// The templates of those sheets are in sheets.txt, effects.txt and wrong.txt. They need no recording, so they can send what only a new server
-// has, and both builds contribute alike. A server that lists a command without its subcommands or documentation gets those of Redis 8.6. CONFIG GET
-// * leaves out hidden directives, so both builds are also asked for every hyphenated name among the strings of their programs.
+// The templates of the generated sheets are in sheets.txt, effects.txt and wrong.txt. These sheets need no recorded answers, so they can send commands
+// that only a new server has, and both builds contribute to them alike. If a server lists a command without subcommands or documentation, Redis 8.6's are
+// used. CONFIG GET * leaves out hidden directives, so both builds are also asked for every hyphenated string in their executables.
 package vocabulary
 
 import (
@@ -32,7 +32,7 @@ import (
 // set holds commands as "CLUSTER INFO", or directives as "maxmemory".
 type set map[string]bool
 
-// listing is a server's answer to one question.
+// listing is a server's reply to a request such as COMMAND or CONFIG GET *, with the names in that reply. err says why there are none.
 type listing struct {
 	names set
 	reply resp.Value
@@ -43,18 +43,18 @@ type listing struct {
 type tables struct {
 	commands, directives listing
 	catalog              calls.Catalog // zero unless it was asked for
-	// These are what withHabits adds.
+	// hints, modes and choices are set from the level withHabits on. See [hintsOf], [modesOf] and [choicesOf].
 	hints   map[string][]string
 	modes   []string
 	choices map[string]choice
-	// keepsExpired is set if the server can be kept from deleting expired keys by itself.
+	// keepsExpired is set if the server accepts DEBUG SET-ACTIVE-EXPIRE 0, which stops it from deleting expired keys in the background.
 	keepsExpired bool
 	// debugNames are the subcommands of DEBUG, and debugsLua is set if the server has the Lua debugger.
 	debugNames []string
 	debugsLua  bool
-	// payloads is what askBoth adds.
+	// payloads has the DUMP payload of each sample, by the sample's name. Only [askBoth] sets it.
 	payloads map[string]payload.Payload
-	// bounds is what withBounds adds.
+	// bounds has the smallest and the largest value of each numeric directive. It is set at the level withBounds.
 	bounds map[string][]string
 }
 
@@ -68,8 +68,8 @@ const (
 	withBounds                // the smallest and largest value of each numeric setting
 )
 
-// Compare starts a node of each server. reference is nil if a recording stands in for it. The results have the rows that the run has added
-// to the cases.
+// Compare starts a node of each server, and returns which of the target's commands and directives the reference lacks, and which no case uses. reference
+// is nil if a recording stands in for it. results is needed for the rows that the run has added to the sheets, which are not in cases.
 func Compare(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case, results []*verdict.Result) (commands, directives *evidence.Names) {
 	var theirs tables
 	if reference != nil {
@@ -102,14 +102,14 @@ func compare(theirs, ours listing, used set) *evidence.Names {
 	return n
 }
 
-// ask starts a node. guesses are names of directives that it may hide.
+// ask starts a node, and asks it for its commands and directives in as much detail as level says. guesses are names that may be hidden directives.
 func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) (t tables) {
 	ctx = register.Probing(ctx, "the probe of commands and directives", func(ctx context.Context, d oracle.Driver) { ask(ctx, d, level, guesses...) })
 	n, err := feature.Start(ctx, d, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
 		return tables{commands: listing{err: err}, directives: listing{err: err}, catalog: calls.New(nil, nil)}
 	}
-	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
+	defer func() { _ = n.Stop() }() // the driver's Close reports a node that is left over
 	list := func(collect func(set, []resp.Value), request ...string) listing {
 		conn, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, 5*time.Second))
 		if err != nil {
@@ -129,7 +129,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 	}
 	t.commands, t.directives = list(addCommands, "COMMAND"), list(addKeys, "CONFIG", "GET", "*")
 	if level >= withCatalog {
-		docs := list(addKeys, "COMMAND", "DOCS") // without it, the table alone says where the keys are
+		docs := list(addKeys, "COMMAND", "DOCS") // if this fails, the reply to COMMAND still says where the keys are
 		table := readTable(t.commands.reply.Elems)
 		if level >= withHabits {
 			table = withSubcommands(withAdmins(table))
@@ -231,7 +231,7 @@ func note(request []scenario.Word, commands, directives set) {
 	request, _ = scenario.SplitPipe(request)
 	words := make([]string, max(2, len(request)))
 	for i, w := range request {
-		words[i], _ = w.Literal() // a reference is no name
+		words[i], _ = w.Literal() // a word such as $a.id is not literal, and names no command or directive
 	}
 	name := strings.ToUpper(words[0] + " " + words[1])
 	commands[strings.ToUpper(words[0])], commands[name] = true, true
