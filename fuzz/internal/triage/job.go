@@ -140,8 +140,8 @@ func (j *job) triage(ctx context.Context, f *subject.Failure) *Group {
 	return j.rules.file(ctx, p)
 }
 
-// reduceFailure returns the proof of the smallest input that gets the same ruling as p. It shrinks the input until limit ends, and may go on
-// confirming the result until ctx ends.
+// reduceFailure shrinks the input of a confirmed failure. It returns the smallest input on which the judge still rules as before, together with the
+// evidence for it. It shrinks until limit ends, and may go on confirming the result until ctx ends.
 func (j *job) reduceFailure(ctx, limit context.Context, p proof) proof {
 	const rounds = 2 // a second round runs if only an earlier stage was confirmed, or if it can avoid what has misled the first
 	tries := 0

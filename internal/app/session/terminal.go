@@ -27,7 +27,7 @@ type client struct {
 	inMulti, subscribed bool
 }
 
-// terminals tracks the terminals of a report, and decides on which connection the command after each prompt is sent.
+// terminals tracks the terminal windows in an imported bug report, and decides on which connection the command after each prompt is sent.
 type terminals struct {
 	current *terminal
 	byName  map[string]*terminal
@@ -209,8 +209,9 @@ func (r *textReader) mergeRepeats() {
 	r.Actions = kept
 }
 
-// repeated returns the index in waiting of the blocked command that a only repeats, or -1 if a is a new command. supply is how many elements have been
-// written to a's keys so far, and writtenLater is set if a later command writes more.
+// repeated recognizes a blocking command, such as BLPOP, that a bug report shows a second time only to show its late reply. It returns the index in
+// waiting of the first showing, or -1 if the command is new. supply is how many elements have been written to the command's keys so far, and
+// writtenLater is set if a later command writes more.
 func (r *textReader) repeated(a *Action, waiting []waiter, supply int, writtenLater bool) int {
 	if len(waiting) == 0 || a.Where == waiting[0].Where {
 		return -1

@@ -17,13 +17,13 @@ import (
 
 // Run is one start of a program.
 type Run struct {
-	// Program is its name without a directory or ".exe". Wrappers such as sudo and docker exec are removed.
+	// Program is the program's name without a directory or ".exe". Wrappers such as sudo and docker exec are removed.
 	Program string
 	Args    []string
-	// Machine is the container, pod or host on which a wrapper starts it, or empty.
+	// Machine is the container, pod or host on which a command such as docker exec or ssh starts the program, or empty.
 	Machine string
 	Stdin   Input
-	// Filtered is set if its output goes to a pipe, a file or a variable.
+	// Filtered is set if the program's output goes to a pipe, a file or a variable.
 	Filtered bool
 }
 

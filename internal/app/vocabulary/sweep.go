@@ -62,8 +62,8 @@ func (v variant) mixed(both [2]tables, choices []sweep.Choice, at []int) variant
 	return own
 }
 
-// sharedChoices returns the directives that the sweep may mix: each [choice] for which the builds have at least two values in common, with those values. A
-// value that only one build has is left to [directiveVariants], which gives it a sheet of its own.
+// sharedChoices returns the directives that `fuzz sweep` may set in random combinations: those with a fixed list of values, such as yes and no, of which
+// the builds share at least two. A value that only one build has is left to [directiveVariants], which gives it a sheet of its own.
 func sharedChoices(both [2]tables, lacks feature.Set) (out []sweep.Choice) {
 	for _, name := range slices.Sorted(maps.Keys(both[0].choices)) {
 		a, b := both[0].choices[name], both[1].choices[name]

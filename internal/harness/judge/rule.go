@@ -28,8 +28,8 @@ func (r Ruling) Outweighs(other Ruling) bool {
 // Policy says how often an input is rerun, and what counts as proof. Below, an authority is a reference that is right by definition, unlike one of
 // two builds.
 type Policy struct {
-	// Sequential selects the test that compares the rates of two builds. Otherwise the reference is right by definition, and the target is only
-	// retried.
+	// Sequential reruns both builds, and decides with a sequential statistical test whether the target fails more often than the reference.
+	// Otherwise the reference is right by definition, and the target is only retried.
 	Sequential bool `json:"two_builds,omitempty"`
 	// Round is the number of reruns before the first ruling, and Limit the maximum in total.
 	Round int `json:"round"`

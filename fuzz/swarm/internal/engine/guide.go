@@ -84,7 +84,8 @@ func (g *guide) slot(n uint64) chan aim {
 	return g.aims[n]
 }
 
-// await returns the aim of an episode, or nothing if ctx ends first.
+// await waits until the guide has chosen the breakpoints of episode n, and the clue by which it is to reach a changed line. It returns the zero
+// value if ctx ends first.
 func (g *guide) await(ctx context.Context, n uint64) (a aim) {
 	if g.lines == nil {
 		return a

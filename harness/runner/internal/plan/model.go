@@ -56,8 +56,8 @@ func newModel() *model {
 // needsExact notes that the case can only be set up as it is written.
 func (m *model) needsExact(why string) { m.whyExact = cmp.Or(m.whyExact, why) }
 
-// follow applies one step to the model, and returns what the step has to do with the topology. meets is the puppet that the step introduces to a
-// node.
+// follow updates the predicted topology with one step of the case, and returns how the step affects it, for example by starting a node or claiming
+// slots. meets is the puppet that the step introduces to a node.
 func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 	m.formed[st] = len(m.apart) == 0
 	m.hasReplica = m.hasReplica || slices.ContainsFunc(m.current, func(n topology.Node) bool { return n.Master != "" })

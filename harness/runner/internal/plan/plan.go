@@ -48,7 +48,7 @@ type Plan struct {
 	steps map[*verb.Reading]*Step
 }
 
-// Role is what a step has to do with the topology.
+// Role is how a step affects the topology.
 type Role int
 
 // These are the roles of a step.
