@@ -199,6 +199,11 @@ func finalSnapshot(c *evidence.CaseEntry, text string) (*evidence.Phase, *eviden
 	return c.FirstBad()
 }
 
+// isDocumented reports whether a campaign has found a bug that the table of documented bugs lists.
+func (f *finding) isDocumented() bool {
+	return f.ofCampaign && f.first.Bug != nil && f.first.Bug.Row != ""
+}
+
 // answeredLater reports whether the finding is a hang of the target that ended by itself.
 func (f *finding) answeredLater() bool {
 	_, step := f.step()
@@ -212,6 +217,9 @@ func (f *finding) place() string {
 		line = step.Line
 	}
 	at := f.first.Place(line, "")
+	if _, first := f.first.FirstBad(); first != nil && first.Line > 0 && first.Line < line {
+		at += fmt.Sprintf(", after a difference at line %d", first.Line) // the case's progress line has named that one
+	}
 	if f.count > 1 {
 		at += fmt.Sprintf(", the first of %d cases", f.count)
 	}

@@ -147,6 +147,9 @@ func compatibilityText(s *evidence.Summary) string {
 	if gain := c.All.Same - s.Progress.SameBefore; s.Progress.Cases > 0 && gain != 0 {
 		line += fmt.Sprintf(", %+d since the last run", gain)
 	}
+	if c.All.Unreached > 0 {
+		line += fmt.Sprintf("\n  the target did not get to %s, after a missing feature or an earlier difference", plural.Of(c.All.Unreached, "answer"))
+	}
 	return line + "\n"
 }
 

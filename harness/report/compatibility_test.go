@@ -41,3 +41,13 @@ func TestScoreSaysIfItLacksCases(t *testing.T) {
 		}
 	}
 }
+
+func TestScoreSaysHowManyAnswersTheTargetDidNotGetTo(t *testing.T) {
+	for unreached, want := range map[int]bool{0: false, 3: true} {
+		entry := evidence.CaseEntry{Case: "a", Verdict: verdict.Fail, Answers: outcome.Answers{"GET": {Same: 1, Unreached: unreached}}}
+		text := compatibilityText(&evidence.Summary{Command: "run", Cases: []evidence.CaseEntry{entry, entry}})
+		if strings.Contains(text, "did not get to 6 answers") != want || strings.Contains(text, "did not get to") != want {
+			t.Errorf("with %d unreached answers in each of two cases: %s", unreached, text)
+		}
+	}
+}

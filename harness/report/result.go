@@ -43,6 +43,9 @@ func resultText(s *evidence.Summary, list []finding, dir string, opts Options) s
 	for _, f := range fuzzers(s) {
 		lines = append(lines, fmt.Sprintf("  %-9s %s", f.Name, f.Value))
 	}
+	for _, line := range s.Bugs.Joined {
+		lines = append(lines, visible(line))
+	}
 	reasons := leftOut(s)
 	if more := len(reasons) - maxLeftOut; more > 1 && !opts.Verbose {
 		reasons = append(reasons[:maxLeftOut], fmt.Sprintf("%d more things, which the report lists", more))
@@ -52,9 +55,6 @@ func resultText(s *evidence.Summary, list []finding, dir string, opts Options) s
 	}
 	for _, step := range nextSteps(s, list, dir) {
 		lines = append(lines, "next: "+step)
-	}
-	for _, line := range s.Bugs.Joined {
-		lines = append(lines, visible(line))
 	}
 	lines = append(lines, scriptLines(s, opts)...)
 	lines = append(lines, s.Bugs.Headline)

@@ -82,7 +82,7 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 	for i := range shown {
 		f := &shown[i]
 		what := f.titled(f.withoutCommonStart(f.summary()))
-		if f.ofCampaign && f.first.Bug != nil && f.first.Bug.Row != "" {
+		if f.isDocumented() {
 			what = "documented: " + what
 		}
 		b.WriteString(row(f.class, f.rank(), f.count, visible(what), visible(f.at())))

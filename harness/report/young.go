@@ -34,6 +34,7 @@ const (
 	tierSetUp        // a failed set-up that keeps many cases from running
 	tierClusterSetUp // such a set-up that also keeps clients from forming a cluster
 	tierRouting
+	tierDocumentedCrash // a campaign's crash that the table of documented bugs lists, which is no news
 	tierCrash
 )
 
@@ -51,6 +52,8 @@ func leadWithWorst(list []finding) {
 	}
 	for i := range list {
 		switch f, n := &list[i], counts[i]; {
+		case f.fatal && f.isDocumented():
+			f.lead = precedence{tier: tierDocumentedCrash}
 		case f.fatal:
 			f.lead = precedence{tier: tierCrash}
 		case f.severity == causekey.Routing && f.count > 1 && causekey.Parse(f.causes[0]).ShowsWhereKeysAre(): // a single case may be an exception

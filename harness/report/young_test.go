@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -71,5 +72,27 @@ func TestFinalSnapshotIsShownAfterAnotherDifference(t *testing.T) {
 	}
 	if _, step := f.step(); step.Text != causekey.Snapshot {
 		t.Errorf("got %+v", step)
+	}
+}
+
+func TestPlaceNamesAnEarlierDifferenceOfTheCase(t *testing.T) {
+	bad := []evidence.StepEntry{{Line: 4, Text: "a GET k", Verdict: verdict.Fail}, {Line: 9, Text: "a PING", Verdict: verdict.Fail}}
+	entry := &evidence.CaseEntry{Case: "x/y", Verdict: verdict.Fail, Phases: []evidence.Phase{{Bad: bad}}}
+	for line, want := range map[int]bool{4: false, 9: true} {
+		f := finding{first: entry, line: line}
+		if got := f.place(); strings.HasSuffix(got, ", after a difference at line 4") != want {
+			t.Errorf("the place of line %d is %q", line, got)
+		}
+	}
+}
+
+func TestNewCrashIsListedBeforeADocumentedOne(t *testing.T) {
+	crash := func(row string) finding {
+		return finding{fatal: true, ofCampaign: true, first: &evidence.CaseEntry{Bug: &bugpage.Page{Row: row}}}
+	}
+	list := []finding{{first: new(evidence.CaseEntry)}, crash("own-master"), crash("")}
+	leadWithWorst(list)
+	if !list[0].fatal || list[0].isDocumented() || !list[1].isDocumented() {
+		t.Errorf("want the new crash, the documented crash and the difference, got %+v", list)
 	}
 }

@@ -119,5 +119,5 @@ func (l *List) Avoided() []string {
 // Describe formats the result of [List.Avoided] for a summary.
 func Describe(avoided []string) string {
 	const most = 400
-	return "in some episodes, because of known bugs: " + safetext.Ellipsis(strings.Join(avoided, ", "), most)
+	return "in some episodes, because of bugs that are documented or already found: " + safetext.Ellipsis(strings.Join(avoided, ", "), most)
 }

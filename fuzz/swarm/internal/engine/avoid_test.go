@@ -62,7 +62,7 @@ func TestOpenBugDoesNotHideItsCommand(t *testing.T) {
 	sum := night(t, dir, 2, either(odd, failsOn(crashIn("f"), "ZADD")), nil)
 	wantNight(t, sum, "1 new, 0 fixed, 1 open", 1)
 	var text strings.Builder
-	if err := sum.WriteText(&text); err != nil || !strings.Contains(text.String(), "because of known bugs: ZADD") {
+	if err := sum.WriteText(&text); err != nil || !strings.Contains(text.String(), "because of bugs that are documented or already found: ZADD") {
 		t.Errorf("%v\n%s", err, &text)
 	}
 }
