@@ -64,11 +64,6 @@ func (c Catalog) PairRows(name string, hints []string) (kind string, row, long *
 	return c.all.ByName[name].PairRows(hints)
 }
 
-// CountRow is [cmdgen.Command.CountRow] for a command of the catalog.
-func (c Catalog) CountRow(name string) (kind string, row *matrix.Row) {
-	return c.all.ByName[name].CountRow()
-}
-
 // RecordedRows returns a row of the matrix for each recorded command.
 func RecordedRows() (rows []*matrix.Row) {
 	all := cmdgen.LoadCatalog().All

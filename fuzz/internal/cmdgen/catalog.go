@@ -64,6 +64,8 @@ type Command struct {
 type Catalog struct {
 	All    []Command
 	ByName map[string]*Command
+	// DamagedPayloads are damaged copies of the server's DUMP payloads, for RESTORE to refuse. If there are none, the swarm sends none.
+	DamagedPayloads []string
 }
 
 // LoadCatalog returns the catalog, which is built once and must not be changed.

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
 // This file makes the calls whose count, such as numkeys, does not match the arguments that follow it.
@@ -92,18 +91,4 @@ func (c *Command) wrongCountCalls() (out [][]string) {
 		}
 	}
 	return out
-}
-
-// CountRow returns the row of a sheet that calls the command with wrong counts, such as a wrong numkeys, for comparing two builds. It also
-// returns the kind of the command. The row is nil if there are no such calls.
-func (c *Command) CountRow() (kind string, r *matrix.Row) {
-	calls := c.wrongCountCalls()
-	if calls == nil {
-		return "", nil
-	}
-	if kind, r, _ = c.PairRows(nil); kind == KindHeld {
-		return "", nil
-	}
-	r.Calls, r.Options = calls, 1
-	return kind, r
 }

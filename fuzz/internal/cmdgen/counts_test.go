@@ -8,7 +8,17 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
+
+// countRow returns a row of the calls of a command that have a wrong count, or nil if there are none.
+func countRow(c *Command) *matrix.Row {
+	_, r, _ := c.PairRows(nil)
+	if r.WrongCounts == nil {
+		return nil
+	}
+	return &matrix.Row{Calls: r.WrongCounts}
+}
 
 func TestEveryCountMeetsItsLimits(t *testing.T) {
 	for call, name := range map[string]string{
@@ -22,7 +32,7 @@ func TestEveryCountMeetsItsLimits(t *testing.T) {
 		"HOTKEYS START METRICS N CPU NET":                   "hotkeys|start",
 		"HOTKEYS START METRICS 2 CPU NET SLOTS N 3300 3301": "hotkeys|start",
 	} {
-		_, r := LoadCatalog().ByName[name].CountRow()
+		r := countRow(LoadCatalog().ByName[name])
 		if r == nil {
 			t.Fatalf("%s has no count", name)
 		}
@@ -46,7 +56,7 @@ func TestOnlyWhatAnnouncesArgumentsIsACount(t *testing.T) {
 	}
 	var got []string
 	for _, c := range NewCatalog(table, docs).All {
-		if _, r := c.CountRow(); r != nil {
+		if r := countRow(&c); r != nil {
 			got = append(got, c.Name)
 		}
 	}
@@ -59,7 +69,7 @@ func TestOnlyWhatAnnouncesArgumentsIsACount(t *testing.T) {
 // These counts are the size of a reply, although a keyword may follow them. The most negative ones ask for a reply without an end.
 func TestSizeOfAReplyIsNoCount(t *testing.T) {
 	for name := range strings.FieldsSeq("hrandfield zrandmember srandmember vrandmember geosearch georadius lpop") {
-		if _, r := LoadCatalog().ByName[name].CountRow(); r != nil {
+		if r := countRow(LoadCatalog().ByName[name]); r != nil {
 			t.Errorf("%s has calls like %s", name, spelled(r)[0])
 		}
 	}

@@ -78,6 +78,8 @@ func (c *Command) PairRows(hints []string) (kind string, r, long *matrix.Row) {
 		r.Held = heldForPairs[c.Name]
 	} else if complete == 0 {
 		kind, r.Held = KindHeld, "its table allows no call whose addresses are on this machine"
+	} else {
+		r.WrongCounts = c.wrongCountCalls()
 	}
 	disrupts := kind == KindAdmin || kind == KindExit
 	for trait, has := range map[matrix.Traits]bool{

@@ -37,10 +37,12 @@ func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*swarm.S
 func ForSwarmAlone(ctx context.Context, drivers ...oracle.Driver) []*swarm.Server {
 	servers := ForSwarm(ctx, drivers...)
 	for _, s := range servers {
+		catalog := *s.Catalog // a copy, because servers that list no commands share the recorded catalog
+		s.Catalog = &catalog
 		payloads := payloadsOf(ctx, s.Driver)
 		for _, name := range slices.Sorted(maps.Keys(payloads)) {
 			for _, damaged := range payloads[name].Damaged() {
-				s.Payloads = append(s.Payloads, damaged.Sealed())
+				catalog.DamagedPayloads = append(catalog.DamagedPayloads, damaged.Sealed())
 			}
 		}
 	}

@@ -78,10 +78,11 @@ func countRows(both [2]tables) (plain, others []*matrix.Row) {
 			if t.catalog.Info(name) == nil {
 				continue
 			}
-			kind, own := t.catalog.CountRow(name)
-			if own == nil {
+			kind, own, _ := t.catalog.PairRows(name, nil)
+			if own.WrongCounts == nil {
 				continue
 			}
+			own.Calls, own.Options = own.WrongCounts, 1
 			if isPlain = isPlain && (kind == calls.KindKeyed || kind == calls.KindKeyless); row != nil {
 				own = union(row, own)
 			}

@@ -20,6 +20,9 @@ type Row struct {
 	Calls [][]string
 	// Options is how many of the first calls are complete and have at most one option.
 	Options int
+	// WrongCounts are further calls in which a count, such as numkeys, does not match the arguments that follow it. They are not among Calls,
+	// because only a comparison of two builds sends them.
+	WrongCounts [][]string
 	// Type names the value that its keys get where they exist; see [Cell.Fill].
 	Type string
 	// Held is why the row is not sent. It then has no calls.

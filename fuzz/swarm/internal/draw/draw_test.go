@@ -24,12 +24,14 @@ func (capable) Capabilities() oracle.Capabilities { return oracle.AllCapabilitie
 // redis has the recorded commands, apart from some.
 func redis(without ...string) *drive.Server {
 	table := slices.DeleteFunc(slices.Clone(commands.Table()), func(c commands.Info) bool { return slices.Contains(without, c.Name) })
-	return &drive.Server{Driver: capable{}, Catalog: cmdgen.NewCatalog(table, commands.Docs()), Unblocks: true, ReadsInline: true, Directives: map[string]drive.Directive{
+	catalog := cmdgen.NewCatalog(table, commands.Docs())
+	catalog.DamagedPayloads = []string{"\x00\x03hi\xff"}
+	return &drive.Server{Driver: capable{}, Catalog: catalog, Unblocks: true, ReadsInline: true, Directives: map[string]drive.Directive{
 		"maxmemory": {Default: "0"}, "port": {Default: "7000"}, "dbfilename": {Default: "dump.rdb"}, "lfu-log-factor": {Default: "10"},
 		"maxmemory-policy": {Default: "noeviction"}, "masteruser": {}, "masterauth": {}, "cluster-node-timeout": {Default: "15000"},
 		"appendonly": {Default: "no"}, "key-load-delay": {Default: "0"}, "loading-process-events-interval-bytes": {Default: "2097152"},
 		checksPayloads: {Default: "no"},
-	}, Payloads: []string{"\x00\x03hi\xff"}}
+	}}
 }
 
 // withFile lets clusters start with an append-only file.

@@ -114,7 +114,7 @@ func (e *episode) restoreDamaged() {
 	e.add(c, trace.Queue, "MULTI")
 	e.add(c, trace.Queue, "CONFIG", "SET", checksPayloads, "yes")
 	for range payloads {
-		e.add(c, trace.Queue, "RESTORE", key, "0", pick(e, e.Target.Payloads...))
+		e.add(c, trace.Queue, "RESTORE", key, "0", pick(e, e.Target.Catalog.DamagedPayloads...))
 		e.add(c, trace.Queue, "DUMP", key)
 		e.add(c, trace.Queue, "DEL", key)
 	}

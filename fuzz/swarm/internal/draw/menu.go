@@ -92,7 +92,7 @@ func NewMenu(o Offer) *Menu {
 	for _, e := range events() {
 		switch {
 		case e.virtual && o.Clocks == OnlyReal: // already reported by the line that says virtual time is left out
-		case e.damages && o.Target.Payloads == nil: // with a reference, the sheets of the matrix have them
+		case e.damages && o.Target.Catalog.DamagedPayloads == nil: // with a reference, the sheets of the matrix have them
 		case e.allowedBy(o.Target) && slices.ContainsFunc(shapes, e.fits):
 			m.events = append(m.events, e)
 		default:

@@ -27,8 +27,6 @@ type Server struct {
 	Modes [][]string
 	// Directives has all of the server's directives, including hidden ones.
 	Directives map[string]Directive
-	// Payloads are damaged copies of what it dumps. Without them, traces restore none.
-	Payloads []string
 	// Unblocks is set by [Server.Prepare] if CLIENT UNBLOCK works, and ReadsInline if a request may be a line of text with quotes.
 	Unblocks, ReadsInline bool
 
@@ -47,12 +45,11 @@ type Description struct {
 	Hints      map[string][]string
 	Modes      [][]string
 	Directives map[string]Directive
-	Payloads   []string
 }
 
 // NewServer returns a server that has yet to be probed.
 func NewServer(d *Description) *Server {
-	return &Server{Driver: d.Driver, Catalog: d.Catalog, Hints: d.Hints, Modes: d.Modes, Directives: d.Directives, Payloads: d.Payloads}
+	return &Server{Driver: d.Driver, Catalog: d.Catalog, Hints: d.Hints, Modes: d.Modes, Directives: d.Directives}
 }
 
 // Directive is a setting of a server.
