@@ -43,7 +43,7 @@ func (r *runner) runEpisodes(p phases) {
 	left := r.opts.Execs - min(r.opts.Execs, r.state.Totals.Episodes)
 	for i := first; r.opts.Execs == 0 || left > 0; i, left = shard.after(i+1), left-1 {
 		r.source.AwaitRoom(ctx)
-		if ctx.Err() != nil || Overtime(ctx).Err() != nil {
+		if ctx.Err() != nil || p.confirming.Err() != nil {
 			return
 		}
 		seed := r.seedOf(i)
@@ -201,7 +201,7 @@ func isFailure(c triage.Candidate) bool { return c.Kind != triage.Divergence }
 // finish records the result of an episode. One that failed or was cut off does not advance the sequence, but its statistics and findings
 // are reported.
 func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []triage.Candidate, err error, report func(triage.Candidate)) {
-	if err != nil && ctx.Err() == nil && Overtime(ctx).Err() == nil {
+	if err != nil && ctx.Err() == nil {
 		r.fail(fmt.Errorf("%s: episode %d: %w", r.eng.Name(), i, err))
 	} else if err == nil && stats.Abandoned == 0 {
 		r.complete()

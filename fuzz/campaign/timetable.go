@@ -128,7 +128,8 @@ func (r *runner) follow(ctx context.Context, plan timetable) (p phases, release 
 	context.AfterFunc(p.confirming, r.tri.Stop)
 	context.AfterFunc(until(ctx, plan.reducing), r.tri.StopReducing)
 
-	ctx, r.stop = context.WithCancel(withOvertime(ctx, until(p.confirming, plan.overtime)))
+	overtime, endOvertime := context.WithCancel(ctx)
+	ctx, r.stop = context.WithCancel(withOvertime(ctx, overtime))
 	p.search = ctx
 	if r.opts.Duration > 0 {
 		deadlines := &campaignenv.Deadlines{Start: plan.start, Shrinking: plan.shrinking, Overtime: plan.overtime}
@@ -136,6 +137,9 @@ func (r *runner) follow(ctx context.Context, plan timetable) (p phases, release 
 		p.search = search
 		go r.endSearch(search, plan, end)
 	}
+	// A first episode may outlast the planned overtime. The reference must not be cut off while the target still runs the same input.
+	search := p.search
+	context.AfterFunc(until(p.confirming, plan.overtime), func() { context.AfterFunc(search, endOvertime) })
 	p.allSearches = p.search
 	if plan.outlivesTurn {
 		p.allSearches = until(ctx, max(plan.search, plan.reducing))
@@ -159,8 +163,8 @@ func (r *runner) endSearch(search context.Context, plan timetable, end func()) {
 	}
 }
 
-// Overtime returns the context in which to ask the reference about a failure. It outlasts ctx, which is the episode's, by a few
-// seconds.
+// Overtime returns the context in which to ask the reference about a failure. It never ends before ctx, which is the episode's,
+// and usually lasts a few seconds longer.
 func Overtime(ctx context.Context) context.Context {
 	if overtime := campaignenv.Of(ctx).Overtime; overtime != nil {
 		return overtime

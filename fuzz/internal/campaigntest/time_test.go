@@ -101,6 +101,32 @@ func TestEndOfOvertimeIsNoError(t *testing.T) {
 	})
 }
 
+// longEpisodeEngine has a first episode that lasts until its overtime ends. It notes whether the episode's own context was still live then.
+type longEpisodeEngine struct{ outlastedOvertime atomic.Bool }
+
+func (*longEpisodeEngine) Name() string { return "long" }
+
+func (e *longEpisodeEngine) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
+	<-campaign.Overtime(ctx).Done()
+	e.outlastedOvertime.Store(ctx.Err() == nil)
+	return campaign.Stats{Commands: 1}, nil, context.Canceled
+}
+
+// An engine runs the target under the episode's context, and the reference under its overtime.
+func TestReferenceGetsAsLongAsTheTargetInALongFirstEpisode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, began, e := options(t, quiet()), time.Now(), new(longEpisodeEngine)
+		o.Execs, o.Duration, o.Triage.OnlyNew = 0, 5*time.Second, true
+		_, err := campaign.Run(t.Context(), e, o)
+		if e.outlastedOvertime.Load() {
+			t.Error("the overtime ended while the episode could still go on")
+		}
+		if took := time.Since(began); err != nil || took > o.Duration+15*time.Second {
+			t.Errorf("want an overrun of 15 s at most; the campaign took %v: %v", took, err)
+		}
+	})
+}
+
 // trying is an engine with episodes of a second. Its fifth has a failure whose trial takes some time.
 type trying struct {
 	needs             time.Duration
