@@ -93,7 +93,7 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 }
 
 // checkReference returns an error if the answers of the server that id identifies must not be saved where the flags say. The built-in cases take
-// only the answers of the release that they were recorded from, and dir, the value of --answers, takes only those of another server.
+// only the answers of the release that they were recorded from, and dir, the value of --answers, takes only the answers of another server.
 func checkReference(list []*scenario.Case, dir string, id oracle.Identity) error {
 	recorded := oracle.RecordedRelease()
 	if dir != "" && id.SameRelease(recorded) {

@@ -90,7 +90,7 @@ type bugView struct {
 	Open bool
 }
 
-// BugPages returns the reports of the bugs that fail the run, and then those of the other bugs in the campaign's collection.
+// BugPages returns the reports of the bugs that fail the run, and then the reports of the other bugs in the campaign's collection.
 func (p *pageData) BugPages() (views []bugView) {
 	for i, page := range failingBugs(p.Summary) {
 		views = append(views, bugView{page, i == 0})

@@ -218,7 +218,7 @@ func (f *finding) place() string {
 	}
 	at := f.first.Place(line, "")
 	if _, first := f.first.FirstBad(); first != nil && first.Line > 0 && first.Line < line {
-		at += fmt.Sprintf(", after a difference at line %d", first.Line) // the case's progress line has named that one
+		at += fmt.Sprintf(", after a difference at line %d", first.Line) // the case's progress line shows the earlier line
 	}
 	if f.count > 1 {
 		at += fmt.Sprintf(", the first of %d cases", f.count)

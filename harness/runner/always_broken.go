@@ -80,7 +80,7 @@ func (r *run) isListedBreach(step verdict.Step) bool {
 	return r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, &step)
 }
 
-// markAlwaysBroken marks causes as those of an invariant that even a new node breaks. Unless a baseline entry matches them as they are (listed),
+// markAlwaysBroken marks causes as coming from an invariant that even a new node breaks. Unless a baseline entry matches them as they are (listed),
 // their keys lose the command that came before, so that a key is the same whichever case reports it.
 func markAlwaysBroken(causes []verdict.Cause, listed bool) {
 	for i := range causes {

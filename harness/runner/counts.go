@@ -81,7 +81,7 @@ func (k *counting) started(c *scenario.Case) {
 	}
 }
 
-// finished adds a result's counters to the survey, which collects those of the whole suite. It passes the result on to [Events].Finished, unless a
+// finished adds a result's counters to the survey, which collects them for the whole suite. It passes the result on to [Events].Finished, unless a
 // counter differs between the builds and the result must be held back for reruns.
 func (k *counting) finished(c *scenario.Case, res *verdict.Result) {
 	k.mu.Lock()

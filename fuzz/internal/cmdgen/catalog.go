@@ -125,7 +125,7 @@ func compile(in []commands.Arg, group string) []arg {
 // LowerName returns the name that error replies use: "config|get".
 func (c *Command) LowerName() string { return strings.ToLower(c.Name) }
 
-// IsCalled reports whether a name is that of the command or of its group.
+// IsCalled reports whether the command or its group has the name.
 func (c *Command) IsCalled(name string) bool {
 	return strings.EqualFold(name, c.Name) || strings.EqualFold(name, c.group)
 }

@@ -32,8 +32,8 @@ var packetCases = sync.OnceValue(func() (all []*Bug) {
 	return all
 })
 
-// ofRow returns the reproducers that the table of known bugs has for a bug. It returns only those of a kind, such as case or trace, that the bug's
-// own reproducers have, because the fuzzer that follows the bug cannot run other kinds.
+// ofRow returns the reproducers that the table of known bugs has for a bug. It leaves out any kind of reproducer, such as a case or a trace,
+// that the bug does not have itself, because the fuzzer that follows the bug cannot run other kinds.
 func (c *Collection) ofRow(main *entry) (found []*Bug) {
 	if main.Row == "" {
 		return nil
@@ -65,7 +65,7 @@ func (c *Collection) reviewRows(ctx context.Context, replayer Replayer, replayed
 }
 
 // replayRow replays the reproducers of one row in the table of known bugs, and returns the first result that speaks against a fix. A server may lack
-// what some of the reproducers need, so a fix needs only that one reproducer passes and none fails.
+// what some of the reproducers need, so the bug counts as fixed if at least one reproducer passes and none fails.
 func replayRow(ctx context.Context, replayer Replayer, reproducers []*Bug) (result Result) {
 	for _, b := range reproducers {
 		switch r := Replay(ctx, replayer, b, Effort{Times: judge.OftenEnough}); {

@@ -192,8 +192,8 @@ func failureAmong(causes []named, ofOracle bool) named {
 	return named{}
 }
 
-// asRun returns the failure n, which came in a run of the case c, as a run of input. The steps of input are a prefix of those of c. The failure gets
-// the number of its step, or that of input's last step if it came later.
+// asRun returns the failure n, which came in a run of the case c, as a run of input. c begins with all the steps of input. The failure gets
+// the number of its step. If it came after input's last step, it gets the number of that last step.
 func (n named) asRun(c, input *scenario.Case) subject.Run {
 	if n.signature == "" {
 		return subject.Run{}

@@ -69,7 +69,7 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 	return res, name(t.opts.Baseline, c, res)
 }
 
-// onlyCause returns a function that accepts every difference except the one with the given key, so that a replay gets as far as that one. The campaign
+// onlyCause returns a function that accepts every difference except the one with the given key, so that a replay reaches that difference. The campaign
 // that found it may have had a baseline for the others, and another build may differ elsewhere.
 func onlyCause(key string) func(*scenario.Case, *verdict.Result, *verdict.Step) []verdict.Cause {
 	return func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {

@@ -44,8 +44,8 @@ func (j *job) rowOf(ctx context.Context, p *proof) string {
 	return ""
 }
 
-// generalize replaces the trigger of a bug that seems new by that of the plainest input that fails in the same way. Otherwise a bug that any write
-// shows would count as new for each command. A complete reduction has done that already.
+// generalize replaces the trigger of a bug that seems new by the trigger of the plainest input that fails in the same way. Otherwise a bug that
+// any write shows would count as new for each command. A complete reduction has done that already.
 func (j *job) generalize(ctx context.Context, p *proof, b *tracker.Bug) {
 	hints, ok := p.failure.Evidence.(subject.Hints)
 	if !ok || p.reduced || !p.isSmall() || !j.bugs.IsStored() || j.bugs.Match(b) != nil {

@@ -27,7 +27,7 @@ func (t *Triage) Bench() tracker.Replayer {
 	return caseReplayer{t}
 }
 
-// enterKnown records in the run's register of failures which failures in a replay are those of a filed bug. Any other crash is left to
+// enterKnown records in the run's register of failures which failures in a replay belong to a filed bug. Any other crash is left to
 // [Triage.Close].
 func enterKnown(r register.Register, b *tracker.Bug, failures []*tracker.Bug) {
 	for _, got := range failures {

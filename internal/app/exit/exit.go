@@ -12,7 +12,7 @@ import (
 type coded struct {
 	code  int
 	err   error // may be nil
-	rerun bool  // the code is that of a second process; see [OfRerun]
+	rerun bool  // the code comes from a second process; see [OfRerun]
 }
 
 func (e *coded) Error() string {

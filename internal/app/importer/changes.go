@@ -164,7 +164,7 @@ func (b *builder) setSlot(h *host, s uint16, state string, peer *host) {
 	}
 }
 
-// migrate adds a MIGRATE step for those of keys that the case has written on the host from.
+// migrate adds a MIGRATE step that moves keys from one host to another. It leaves out any key that the case has not written on the source.
 func (b *builder) migrate(s uint16, from, to *host, keys []string) {
 	words := []any{"MIGRATE", to.ref("ip"), to.ref("port"), "", "0", "5000", "KEYS"}
 	fixed := len(words)

@@ -26,7 +26,7 @@ type Request struct {
 	RestOf string
 	// Failed is nil without --failed.
 	Failed *Failed
-	// Episodes says how many episodes each fuzzer runs beside the cases. Tests receives those of Args that name regression tests.
+	// Episodes says how many episodes each fuzzer runs beside the cases. Tests receives the Args that name regression tests.
 	Episodes fuzzphase.Plans
 	Tests    regression.Tests
 

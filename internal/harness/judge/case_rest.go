@@ -116,7 +116,7 @@ func labelCauses(res *verdict.Result, st *verdict.Step) {
 }
 
 // join merges next, a repetition of a case, into its first result. It adds the steps that only the repetition has reached, or that differ only there.
-// The transcripts and logs are those of first, unless only next has a failure that is not excused.
+// The transcripts and logs come from first, unless only next has a failure that is not excused.
 func join(first, next *verdict.Result) *verdict.Result {
 	out := *next
 	if hasUnexcusedFailure(first) || !hasUnexcusedFailure(next) {

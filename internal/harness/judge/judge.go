@@ -54,7 +54,7 @@ type Input struct {
 	Name     string
 }
 
-// Pools reports whether the trial of o adds its counts to those of other trials of the same failure, in Register. Only trials of the target's
+// Pools reports whether the trial of o adds its counts to the counts of other trials of the same failure, in Register. Only trials of the target's
 // failures do.
 func (in Input) Pools(o Observation) bool {
 	return in.Register.Target != nil && !o.OfReference && o.Seen.Target.Failure != ""

@@ -9,8 +9,8 @@ import (
 
 // This file sets the verdicts that need no trial.
 
-// Settle sets a result's verdict to that of its worst step: fail, then oracle-fault (a failure of the reference), unknown, and known (accepted). A
-// case that fails because it could not run keeps its verdict.
+// Settle sets a result's verdict to the worst verdict of its steps: fail, then oracle-fault (a failure of the reference), unknown, and known
+// (accepted). A case that fails because it could not run keeps its verdict.
 func Settle(res *verdict.Result) {
 	if res.FailsAsNotRun() {
 		return

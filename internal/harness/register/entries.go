@@ -57,8 +57,8 @@ func (l *Entries) CloseEntry(e Entry) {
 	}
 }
 
-// StillOpen returns the work of the given kinds that has no outcome yet, or that of all kinds if none is given, in the order in which it was
-// opened.
+// StillOpen returns the entries of the given kinds that have no outcome yet, in the order in which they were opened. If no kind is given, it
+// returns the open entries of all kinds.
 func (l *Entries) StillOpen(kinds ...Kind) (open []Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

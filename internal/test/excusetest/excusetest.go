@@ -53,7 +53,7 @@ func (f Fault) Number(right, random int64) int64 {
 	}
 }
 
-// Engine says which test runs a row of excuses.txt: that of the cases, of one fuzzer, or of real Redis.
+// Engine says which test runs a row of excuses.txt: the test of the cases, of one fuzzer, or of real Redis.
 type Engine string
 
 // The values of [Engine]. Unplanted is for a situation that no test has a server for, so that no fault is injected there.

@@ -46,8 +46,8 @@ var Tour = sync.OnceValue(func() (legs []Leg) {
 	return legs
 })
 
-// knownPackets returns the captured packets, the packets that the suite's cases send, and those of the unsafe cases, which may be harmless with
-// another sender or role. It leaves out packets that do not parse.
+// knownPackets returns the captured packets, the packets that the suite's cases send, and the packets of the unsafe cases, which may be harmless
+// with another sender or role. It leaves out packets that do not parse.
 func knownPackets() []*seed {
 	list, err := quirks.Load()
 	if err != nil {

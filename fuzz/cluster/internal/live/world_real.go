@@ -27,7 +27,7 @@ type realWorld struct {
 	// ports stay reserved after their node has left them, because its peers still dial them.
 	ports []*oracle.Port
 	// front has the ports on which the newest relays listen. hosts is nil if all relays are on 127.0.0.1. Otherwise each relay has its own IP
-	// address, and all listen on the same ports, those of front.
+	// address, and all listen on the ports that front has.
 	front *oracle.Port
 	hosts *hosts
 }

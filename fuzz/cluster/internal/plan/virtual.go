@@ -11,8 +11,8 @@ const Virtual sim.Engine = "virtual"
 // normalRate is the rate of a clock that is neither fast nor slow.
 const normalRate = 1000
 
-// InVirtualTime returns a copy of s for virtual time. If nth is not zero, the copy gets another seed: the nth seed after that of s under which the
-// cluster forms in the same way (see [StartsWithEpochs]).
+// InVirtualTime returns a copy of s for virtual time. If nth is not zero, the copy gets another seed: the nth seed after the seed of s under which
+// the cluster forms in the same way (see [StartsWithEpochs]).
 func InVirtualTime(s *sim.Schedule, nth int) *sim.Schedule {
 	out := *s
 	out.Engine, out.Seed = Virtual, s.Seed+collisionPeriod*uint64(nth)

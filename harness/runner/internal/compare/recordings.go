@@ -21,7 +21,7 @@ type recordings struct {
 	any  *panel.Panel // nil without AllowAny
 	all  []*panel.Recording
 	like []*likeness
-	own  []*panel.Recording // those of AllowLike, and those of AllowAny from the target's own release series
+	own  []*panel.Recording // the recordings for AllowLike, and the recordings for AllowAny from the target's own release series
 	step int                // the number of the current step
 }
 

@@ -19,8 +19,8 @@ type Breach struct {
 	Fault     verdict.Fault
 }
 
-// Breaches returns the failed checks that were set aside on all sides, because their invariants were known to be broken. Those of one side are in
-// the order in which they occurred.
+// Breaches returns the failed checks that were set aside on all sides, because their invariants were known to be broken. The checks of each side are
+// in the order in which they occurred.
 func (l *Lockstep) Breaches() (all []Breach) {
 	for _, s := range l.sides {
 		all = append(all, s.breaches...)

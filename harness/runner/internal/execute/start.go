@@ -136,8 +136,8 @@ func (s *side) standalone(ctx context.Context, n *node) (Output, error) {
 	return ok, s.greet(ctx, n)
 }
 
-// accepted returns the redis.conf directives to start a node with. It adds those of the side's [Builder], and leaves out those that only tune a
-// server and that this server refuses.
+// accepted returns the redis.conf directives to start a node with. It adds the directives of the side's [Builder], and leaves out any
+// directive that only tunes a server and that this server refuses.
 func (s *side) accepted(directives [][2]string, server *feature.Server) [][2]string {
 	if s.builder != nil {
 		directives = append(s.builder.Directives(), directives...)
