@@ -190,8 +190,9 @@ func (t *Trace) Commands() (n int) {
 	return n
 }
 
-// With returns a trace with the same set-up and other steps.
-func (t *Trace) With(steps []Step) *Trace { return &Trace{t.Setup, steps} }
+// With returns a trace with the same set-up and other steps. If the step that turns on [ChecksPayloads] is gone, as in a reduction, the steps that
+// restore damaged payloads go with it.
+func (t *Trace) With(steps []Step) *Trace { return &Trace{t.Setup, t.withoutUncheckedRestores(steps)} }
 
 // InRealTime returns the same trace set to run in real time.
 func (t *Trace) InRealTime() *Trace {

@@ -30,7 +30,7 @@ func redis(without ...string) *drive.Server {
 		"maxmemory": {Default: "0"}, "port": {Default: "7000"}, "dbfilename": {Default: "dump.rdb"}, "lfu-log-factor": {Default: "10"},
 		"maxmemory-policy": {Default: "noeviction"}, "masteruser": {}, "masterauth": {}, "cluster-node-timeout": {Default: "15000"},
 		"appendonly": {Default: "no"}, "key-load-delay": {Default: "0"}, "loading-process-events-interval-bytes": {Default: "2097152"},
-		checksPayloads: {Default: "no"},
+		trace.ChecksPayloads: {Default: "no"},
 	}}
 }
 

@@ -24,7 +24,7 @@ var clientEvents = []*event{
 	{name: "busy-script", weight: 4, most: 2, command: "eval", features: feature.Scripts, add: (*episode).busy},
 	{name: "client-pause", weight: 6, command: "client|unpause", add: (*episode).pauseClients},
 	{
-		name: "damaged-payload", weight: 3, command: "restore", features: feature.Transactions, allowed: setting(checksPayloads), damages: true,
+		name: "damaged-payload", weight: 3, command: "restore", features: feature.Transactions, allowed: setting(trace.ChecksPayloads), damages: true,
 		add: (*episode).restoreDamaged,
 	},
 }
@@ -103,16 +103,13 @@ func (e *episode) openTransaction() {
 	e.add(c, trace.Do, "EXEC")
 }
 
-// checksPayloads is the directive without which Redis does not promise to survive a damaged payload.
-const checksPayloads = "sanitize-dump-payload"
-
 // restoreDamaged restores, dumps and deletes some damaged payloads. The transaction keeps other clients from turning the checks off in between,
 // and from seeing the values.
 func (e *episode) restoreDamaged() {
-	const key, payloads = trace.HotTag + "damaged", 32
+	const key, payloads = trace.DamagedKey, 32
 	c := e.visitor(e.serving)
 	e.add(c, trace.Queue, "MULTI")
-	e.add(c, trace.Queue, "CONFIG", "SET", checksPayloads, "yes")
+	e.add(c, trace.Queue, "CONFIG", "SET", trace.ChecksPayloads, "yes")
 	for range payloads {
 		e.add(c, trace.Queue, "RESTORE", key, "0", pick(e, e.Target.Catalog.DamagedPayloads...))
 		e.add(c, trace.Queue, "DUMP", key)
