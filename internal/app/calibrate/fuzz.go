@@ -53,7 +53,7 @@ type Yield struct {
 // Turn is the result of one fuzzer. Each fuzzer looks for every fault.
 type Turn struct {
 	Fuzzer string `json:"fuzzer"`
-	// Alone has all faults that this fuzzer finds. Found has those of them that the earlier fuzzers miss, and Only those that all other fuzzers miss.
+	// Alone has all faults that this fuzzer finds. Found has its faults that the earlier fuzzers miss, and Only its faults that all other fuzzers miss.
 	Alone []string `json:"alone"`
 	Found []string `json:"found"`
 	Only  []string `json:"only"`

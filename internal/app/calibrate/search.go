@@ -56,8 +56,8 @@ func (e *engine) searchAll(ctx context.Context, o *registry.Outcome, f *registry
 	return e.search(ctx, o, faulty, related[0])
 }
 
-// byRelevance splits the cases into three lists: those of the fault's scenario in the contract, those that share an anchor (a place in Redis's source)
-// with that scenario, and the rest.
+// byRelevance splits the cases into three lists: the cases of the fault's scenario in the contract, the cases that share an anchor (a place in Redis's
+// source) with that scenario, and the rest.
 func (e *engine) byRelevance(f *registry.Fault) (out [3][]*scenario.Case) {
 	s, _ := contract.ScenarioByID(f.Scenario)
 	for _, c := range shortestFirst(e.Cases) {

@@ -44,7 +44,7 @@ func importCapture(s *session.Session, in *io.SectionReader, opt Options) (*Resu
 	return buildCase(s)
 }
 
-// events yields the events of a capture, without those of the target's side. A capture that was saved with a finding has two runs: the reference's, and
+// events yields the events of a capture, and leaves out the target's side. A capture that was saved with a finding has two runs: the reference's, and
 // then the target's.
 func events(t *traffic.Traffic) iter.Seq[*traffic.Event] {
 	return func(yield func(*traffic.Event) bool) {

@@ -21,7 +21,7 @@ var (
 const usedFormat = 6
 
 // startOf returns the steps, shared by all templates, that set up a sheet's node. The preload step is told to leave out the commands that either build
-// lacks. With a baseline older than [usedFormat], the steps are those of format 5, which preload nothing from package used.
+// lacks. With a baseline older than [usedFormat], it returns the steps of format 5, which preload nothing from package used.
 func startOf(both [2]tables, predated checks.Set) string {
 	if predated.Has(checks.UsedState) {
 		return format5StartText
