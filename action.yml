@@ -63,7 +63,7 @@ runs:
         BASE_REVISION: ${{ inputs.base }}
         BASELINE: ${{ inputs.baseline }}
         ARGS: ${{ inputs.args }}
-        SLOTDIFF_SHIPPED_CRASHES: ${{ inputs.shipped-crashes }}
+        SLOTDIFF_SHIPPED_CRASHES: ${{ inputs.shipped-crashes || 'omit' }}
       run: |
         # GitHub does not enforce required inputs.
         : "${TARGET:?the input target is missing}" "${REFERENCE:?the input reference is missing}"

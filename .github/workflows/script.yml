@@ -22,7 +22,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # .ci/api compares with the released commits
+          fetch-depth: 0 # .ci/api compares with the released commit
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
@@ -32,15 +32,7 @@ jobs:
         run: |
           mirror=$(docker run --rm debian:stable-slim sed -n 's/^URIs: http:/https:/p' /etc/apt/sources.list.d/debian.sources | head -n 1)
           echo "SLOTDIFF_DEBIAN_MIRROR=${mirror:?}" >>"$GITHUB_ENV"
+      # Nothing is uploaded: the files of a run may reproduce a crash of a released server. The job summary has the public result.
       # Only root may install packages and make network namespaces. sudo would replace the PATH, which has Go.
       - name: ${{ inputs.command }}
         run: sudo --preserve-env env "PATH=$PATH" bash -c "$COMMAND"
-      - name: Pack the evidence
-        if: ${{ failure() }}
-        run: sudo tar -czf runs.tar.gz --ignore-failed-read artifacts/runs artifacts/fuzz
-      - uses: actions/upload-artifact@v6
-        if: ${{ failure() }}
-        with:
-          name: runs-${{ job.check_run_id }}
-          path: runs.tar.gz
-          if-no-files-found: ignore

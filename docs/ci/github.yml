@@ -42,7 +42,7 @@ jobs:
   result:
     runs-on: ubuntu-latest
     needs: cases
-    if: ${{ !cancelled() }}
+    if: ${{ always() }} # GitHub counts a required job that was skipped as passed
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
