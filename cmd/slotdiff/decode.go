@@ -30,11 +30,11 @@ If the capture truncated a packet (tcpdump -s), the fields that it kept are show
 starts in the middle of a packet, that packet is skipped with a note. Exits with 3 if there is
 nothing to show.
 
-Packets carry the cluster's internal secret, which AUTH accepts. Use --redact before you share
-the output. It does not hide keys, values or addresses.`,
+Passwords, the cluster's internal secret, and raw bytes that may hold it are hidden, unless you
+pass --redact=false. Keys, values and addresses are not.`,
 		Example: `slotdiff decode capture.pcap
   slotdiff decode capture.pcap --timeline
-  slotdiff decode capture.pcap --node 7001 --type FAIL,client --redact`,
+  slotdiff decode capture.pcap --node 7001 --type FAIL,client`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := printer.Check(); err != nil {
@@ -46,19 +46,13 @@ the output. It does not hide keys, values or addresses.`,
 			}
 			defer in.Close()
 			err = decode(cmd.OutOrStdout(), in.SectionReader, &printer, timeline)
-			if printer.ShowedSecret {
-				cmd.PrintErrln("warning: the output contains the cluster's internal secret, which AUTH accepts; use --redact before you share it")
-			}
-			if printer.ShowedPassword {
-				cmd.PrintErrln("warning: the output contains passwords; use --redact before you share it")
-			}
 			return exit.Prefixed("decode "+args[0], err)
 		},
 	}
 	cmd.Flags().StringSliceVar(&printer.Nodes, "node", nil, "show only the traffic of these `nodes`: id prefix, IP address, port or IP:PORT")
 	cmd.Flags().StringSliceVar(&printer.Types, "type", nil, "show only these `types`: packet types, command names, bus or client")
 	cmd.Flags().BoolVar(&timeline, "timeline", false, "print what changed: epochs, slot owners, roles, failures and votes")
-	cmd.Flags().BoolVar(&printer.Redact, "redact", false, "hide the internal secret and passwords")
+	cmd.Flags().BoolVar(&printer.Redact, "redact", true, "hide the internal secret and passwords")
 	return cmd
 }
 

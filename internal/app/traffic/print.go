@@ -19,9 +19,6 @@ type Printer struct {
 	Filter
 	// Redact hides the internal secret and passwords.
 	Redact bool
-
-	// ShowedSecret and ShowedPassword are set once the output contains one.
-	ShowedSecret, ShowedPassword bool
 }
 
 // Print writes the events that pass the filter. It is an error if there is none.
@@ -63,8 +60,6 @@ func (p *Printer) text(e *Event) string {
 		args := e.Command
 		if p.Redact {
 			args = redactCommand(args)
-		} else if passwordsIn(args) != nil {
-			p.ShowedPassword = true
 		}
 		words := make([]string, len(args))
 		for i, arg := range args {
@@ -72,11 +67,10 @@ func (p *Printer) text(e *Event) string {
 		}
 		return strings.Join(words, " ") + "\n"
 	case e.Reply != nil:
-		v, found := redactReply(e)
-		if !p.Redact {
-			v, p.ShowedPassword = *e.Reply, p.ShowedPassword || found
+		if p.Redact {
+			return resp.Text(redactReply(e)) + "\n"
 		}
-		return resp.Text(v) + "\n"
+		return resp.Text(*e.Reply) + "\n"
 	case !e.Bus:
 		return fmt.Sprintf("# %d bytes not decoded: %v\n", len(e.Bytes), e.Err)
 	case errors.Is(e.Err, capture.ErrLeftOut):
@@ -86,7 +80,6 @@ func (p *Printer) text(e *Event) string {
 	if p.Redact {
 		return redactPacket(text)
 	}
-	p.ShowedSecret = p.ShowedSecret || showsSecret(e, text)
 	return text
 }
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -42,17 +41,17 @@ func redactCommand(args []string) []string {
 // revealing matches the commands whose complete reply is hidden.
 var revealing = lazyre.New(`(?i)^(ACL (LIST|GETUSER|GENPASS)|DEBUG INTERNAL_SECRET)$`)
 
-// redactReply hides passwords in a reply. It reports whether there were any.
-func redactReply(e *Event) (v resp.Value, found bool) {
+// redactReply hides passwords in a reply.
+func redactReply(e *Event) resp.Value {
 	hidden := resp.Value{Kind: resp.Bulk, Str: []byte(redacted)}
 	if e.Request != nil && !e.Reply.IsError() && revealing.MatchString(strings.Join(e.Request.Command[:min(2, len(e.Request.Command))], " ")) {
-		return hidden, true
+		return hidden
 	}
-	v = *e.Reply
+	v := *e.Reply
 	v.Elems = slices.Clone(v.Elems)
 	for i := 1; i < len(v.Elems); i += 2 {
 		if passwordDirective.Match(v.Elems[i-1].Str) && len(v.Elems[i].Str) > 0 {
-			v.Elems[i], found = hidden, true
+			v.Elems[i] = hidden
 		}
 	}
 	if v.IsError() && e.Request != nil { // an error may quote the arguments
@@ -60,7 +59,7 @@ func redactReply(e *Event) (v resp.Value, found bool) {
 			v.Str = bytes.ReplaceAll(v.Str, []byte("'"+e.Request.Command[i]+"'"), []byte(redacted))
 		}
 	}
-	return v, found
+	return v
 }
 
 // Lines of a packet's text that hold the internal secret, or bytes that may contain it.
@@ -74,9 +73,4 @@ func redactPacket(text string) string {
 	text = secretLine.ReplaceAllString(text, "  ext secret "+redacted)
 	text = rawLines.ReplaceAllString(text, "  raw "+redacted+"\n")
 	return rawPayload.ReplaceAllString(text, "${1}"+redacted)
-}
-
-// showsSecret reports whether the text of a packet has the internal secret, or may have it as raw bytes: the secret is in an extension, after the header.
-func showsSecret(e *Event, text string) bool {
-	return secretLine.MatchString(text) || len(e.Bytes) > bus.HeaderLen && rawLines.MatchString(text)
 }

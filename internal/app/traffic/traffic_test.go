@@ -80,12 +80,11 @@ func TestPrint(t *testing.T) {
 	for _, tc := range []struct {
 		printer    Printer
 		has, lacks string // separated by commas
-		warns      bool
 	}{
-		{Printer{}, secret + ",AUTH hunter2,GET foo,\"bar\"", "redacted", true},
-		{Printer{Redact: true}, "ext secret (redacted),AUTH (redacted),GET foo", secret + ",hunter2", false},
-		{Printer{Filter: Filter{Types: []string{"fail", "get"}}}, "FAIL sender,GET foo,\"bar\"", "PING,AUTH,+OK", false},
-		{Printer{Filter: Filter{Nodes: []string{"bbbbbb"}, Types: []string{"PONG", "client"}}}, "PONG sender=a,PONG sender=b", "GET", false},
+		{Printer{}, secret + ",AUTH hunter2,GET foo,\"bar\"", "redacted"},
+		{Printer{Redact: true}, "ext secret (redacted),AUTH (redacted),GET foo", secret + ",hunter2"},
+		{Printer{Filter: Filter{Types: []string{"fail", "get"}}}, "FAIL sender,GET foo,\"bar\"", "PING,AUTH,+OK"},
+		{Printer{Filter: Filter{Nodes: []string{"bbbbbb"}, Types: []string{"PONG", "client"}}}, "PONG sender=a,PONG sender=b", "GET"},
 	} {
 		var out strings.Builder
 		if err := tc.printer.Print(&out, failover(t)); err != nil {
@@ -100,9 +99,6 @@ func TestPrint(t *testing.T) {
 			if strings.Contains(out.String(), text) {
 				t.Errorf("%+v shows %q", tc.printer, text)
 			}
-		}
-		if tc.printer.ShowedSecret != tc.warns || tc.printer.ShowedPassword != tc.warns {
-			t.Errorf("%+v: want warnings: %v", tc.printer, tc.warns)
 		}
 	}
 }
