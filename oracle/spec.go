@@ -40,6 +40,7 @@ type SpecKind string
 // The kinds of spec.
 const (
 	SpecAuto      SpecKind = "auto"
+	SpecLive      SpecKind = "live"
 	SpecContainer SpecKind = "container"
 	SpecProcess   SpecKind = "process"
 	SpecDebian    SpecKind = "debian"
@@ -61,7 +62,8 @@ type SpecForm struct{ Form, Means string }
 // SpecForms lists every way of writing a Spec.
 func SpecForms() []SpecForm {
 	return []SpecForm{
-		{"auto", "a container, else a process, else the recording"},
+		{"auto", "a container, else a process, else the recording; in CI, the same as live"},
+		{"live", "Redis " + RecordedVersion + " in a container, else as a process; never another release or the recording"},
 		{"container[:IMAGE [ARG...]]", "a container of IMAGE, " + BaselineImage + " by default; ARG as for cmd"},
 		{"process[:PATH]", "the redis-server at PATH; without PATH the one found or provisioned here"},
 		{"PRODUCT@VERSION", "a release of redis, valkey or redict from a package, an image or its archive: redis@7.4"},
@@ -104,7 +106,7 @@ func parseSpec(s string) (Spec, error) {
 	switch sp.Kind {
 	case SpecRecorded:
 		sp.Set = arg
-	case SpecAuto, SpecBundled, SpecNone:
+	case SpecAuto, SpecLive, SpecBundled, SpecNone:
 		if colon {
 			return sp, fmt.Errorf("%s takes no argument", word)
 		}

@@ -34,19 +34,8 @@ func TestFindingOfAClusterInVirtualTime(t *testing.T) {
 
 func TestClusterSaysWhyTimeIsReal(t *testing.T) {
 	t.Parallel()
-	dir, run := withRedis(t)
+	_, run := withRedis(t)
 	const campaign = "fuzz cluster --oracle none --faults none --replicas 0 --execs 1 -v "
 	run(campaign+"--target cmd:./unloaded", 0, "virtual time, because the target cannot take turns")
 	run(campaign+"--target cmd:./unloaded --clock virtual", 3, "--clock virtual: the target cannot take turns")
-	setuptest.Write(t, filepath.Join(dir, "old.txt"), "format 7\n")
-	run(campaign+"--target cmd:./redis --baseline old.txt", 0, "virtual time, because the baseline predates it")
-}
-
-// Leaving them out is no reason to refuse the fault that the user has named. Under this seed, the episode meets no bug of Redis.
-func TestOlderBaselineLeavesOutNewIPAddresses(t *testing.T) {
-	t.Parallel()
-	dir, run := withRedis(t)
-	setuptest.Write(t, filepath.Join(dir, "old.txt"), "format 8\n")
-	run("fuzz cluster --oracle none --target cmd:./redis --faults kill --replicas 0 --seed 5 --execs 1 -v --baseline old.txt", 0,
-		"new IP addresses: the baseline predates them")
 }

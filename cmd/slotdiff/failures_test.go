@@ -178,7 +178,7 @@ func TestWhichRunsHaveTheSwarm(t *testing.T) {
 	}
 }
 
-// Without --new, a baseline keeps a crash in a probe from failing the run, which then says so. Between two builds that takes a line of its own.
+// Only a line of its own keeps a crash in a probe from failing the run, which then says so.
 func TestCrashInAProbeWithABaseline(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
@@ -186,7 +186,9 @@ func TestCrashInAProbeWithABaseline(t *testing.T) {
 	target := failing(t, sound, inProbe, "")
 	w.write(t, "other.txt", "format 5\nskip | startup/* | it crashes\n")
 	w.write(t, "own.txt", "format 5\nskip | server/* | it crashes\n")
-	for flags, want := range map[string]int{"": 1, "--baseline other.txt": 0, "--new --baseline other.txt": 1, "--new --baseline own.txt": 0} {
+	for flags, want := range map[string]int{
+		"": 1, "--without resp3": 1, "--baseline other.txt": 1, "--baseline own.txt": 0, "--new --baseline other.txt": 1, "--new --baseline own.txt": 0,
+	} {
 		code, out := w.tool(t, append(strings.Fields("run one.case "+flags), "--oracle", sound, "--target", target)...)
 		if code != want || strings.Contains(out, "failed outside the cases") != (want == 0) {
 			t.Errorf("%q: exit code %d\n%s", flags, code, out)

@@ -42,13 +42,13 @@ blocked clients and slot migration.`,
 			Name:     "cases",
 			Features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
 			Engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
-				if engine, err = cases.New(env, batch); err == nil && env.Baseline.Current() {
+				if engine, err = cases.New(env, batch); err == nil {
 					vocabulary.AddToHistories(ctx, engine, [2]oracle.Driver{env.Oracle, env.Target}, env.Server.Lacks)
 				}
 				return engine, err
 			},
-			Adjust: func(env campaign.Env, opts *campaign.Options) {
-				if (opts.Duration >= historyTime || opts.NoSummary && opts.Duration >= historyTime/2) && env.Baseline.Current() {
+			Adjust: func(_ campaign.Env, opts *campaign.Options) {
+				if opts.Duration >= historyTime || opts.NoSummary && opts.Duration >= historyTime/2 {
 					engine.Histories = batch / mutantsPerHistory
 				}
 			},

@@ -15,7 +15,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
@@ -55,17 +54,14 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 			Name:         "swarm",
 			SelfChecking: true, ComparesNothing: true, NeedsNoSeeds: true,
 			Unsuited: func(env campaign.Env) error {
-				switch {
-				case env.Oracle == env.Target:
+				if env.Oracle == env.Target {
 					return errors.New("it compares answers only with --new, so a control has no noise to measure")
-				case env.Baseline.Predates().Has(checks.Swarm):
-					return errors.New("the baseline is built in, or older than this fuzzer")
 				}
 				return nil
 			},
 			Engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
 				opts := swarm.Options{Describe: vocabulary.ForSwarm, File: file}
-				if env.Oracle == nil && file == "" && !env.Baseline.Predates().Has(checks.WrongInputs) {
+				if env.Oracle == nil && file == "" {
 					opts.Describe = vocabulary.ForSwarmAlone
 				}
 				rules.New = fuzzing.ReferenceKind(env) == refkind.OtherBuild

@@ -40,7 +40,7 @@ values is tried.`,
 				}
 				reference := referenceOf(env)
 				builds := [2]oracle.Driver{env.Oracle, env.Target}
-				engine.DrawFrom(vocabulary.ForSweep(ctx, builds, reference.Lacks, env.Baseline.Predates()), reference)
+				engine.DrawFrom(vocabulary.ForSweep(ctx, builds, reference.Lacks), reference)
 				return engine, nil
 			},
 		},

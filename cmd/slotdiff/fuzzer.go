@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
+	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
 // campaignUse describes one engine to [campaignCommand], which makes `slotdiff fuzz NAME` from it, with the flags that all campaigns share. An engine
@@ -43,7 +44,14 @@ func campaignCommand(use campaignUse) *fuzzer {
 	f := &fuzzer{use: use}
 	f.Command = &cobra.Command{
 		Use: use.Name, Short: use.short, Long: use.long + cmp.Or(use.help, campaignHelp), Example: use.example, Args: cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error { return fuzzing.ExitError(f.runCampaign()) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if use.InProcess != nil && use.InProcess() {
+				if err := bundled.HandOver(cmd.Context()); err != nil {
+					return err
+				}
+			}
+			return fuzzing.ExitError(f.runCampaign())
+		},
 	}
 	campaignFlags(f.Command, &f.opt, use)
 	return f

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/basis"
 	"github.com/slotdiff/slotdiff/node/server"
+	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
 func leverCommand() *cobra.Command {
@@ -35,6 +36,9 @@ does not pay off, or off although it would.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == pack.Dir && !fileutil.InCheckout() {
 				return errors.New("lever: no checkout of slotdiff here; run it in the directory that contains go.mod, or name a directory with --out")
+			}
+			if err := bundled.HandOver(cmd.Context()); err != nil {
+				return err
 			}
 			cases, err := selection.Unmixed(args)
 			if err != nil {

@@ -107,7 +107,7 @@ func reduceCase(ctx context.Context, o running.Options, c *scenario.Case, budget
 // reduceSaved reduces a saved trace or schedule, as long as it still shows the bug that it was saved for.
 func reduceSaved(from *cobra.Command, o running.Options, in *replay.Saved, budget time.Duration, output string) error {
 	if in.Fuzzer == "schedule" {
-		if err := o.Servers.RefuseForSimulator(in.File); err != nil {
+		if err := o.Servers.PrepareSimulator(from.Context(), in.File); err != nil {
 			return fmt.Errorf("reduce: %w", err)
 		}
 	}

@@ -23,7 +23,7 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 	}
 	flags := r.cmd.Flags()
 	if s.Fuzzer == "schedule" {
-		if err := r.opt.Servers.RefuseForSimulator(s.File); err != nil {
+		if err := r.opt.Servers.PrepareSimulator(r.cmd.Context(), s.File); err != nil {
 			return fmt.Errorf("replay: %w", err)
 		}
 	}

@@ -35,11 +35,12 @@ func chooseEpisodes(fl *pflag.FlagSet, p *fuzzphase.Plans, o running.Options, al
 		swarmFlag, p.Swarm.Episodes, p.Swarm.Shard = "swarm-time", 0, campaign.Shard{}
 	}
 	keep := func(plan *fuzzphase.Plan, flag string) error {
-		plan.Asked, plan.AllCases = fl.Changed(flag), allCases
+		plan.AllCases = allCases
+		asked := fl.Changed(flag)
 		switch {
-		case plan.Asked && plan.Searches() && !o.Rules.New:
+		case asked && plan.Searches() && !o.Rules.New:
 			return fmt.Errorf("--%s compares two builds; add --new, or use slotdiff fuzz %s", flag, plan.Name())
-		case !o.Rules.New, !allCases && !plan.Asked, plan.Duration > 0 && shard.Index > 0:
+		case !o.Rules.New, !allCases && !asked, plan.Duration > 0 && shard.Index > 0:
 			plan.Episodes, plan.Duration = 0, 0
 		}
 		return nil

@@ -21,11 +21,6 @@ import (
 // The scripts run the tool itself: the test executable under its name, which is
 // also the bundled node that the tool starts.
 func TestMain(m *testing.M) {
-	if filepath.Base(os.Args[0]) != "slotdiff" { // the tests make up their own pipelines, and the tool must see those
-		for _, name := range []string{"GITHUB_RUN_ID", "CI_PIPELINE_ID", "SLOTDIFF_PIPELINE", "GITHUB_STEP_SUMMARY"} {
-			os.Unsetenv(name)
-		}
-	}
 	// The tests mostly wait for servers. A -parallel on the command line still wins, because it is parsed later.
 	if err := flag.Set("test.parallel", strconv.Itoa(max(8, 2*runtime.GOMAXPROCS(0)))); err != nil {
 		panic(err)

@@ -129,18 +129,13 @@ func TestPreload(t *testing.T) {
 }
 
 // The sheet has five steps, and preload is the sixth.
-func TestOldBaselineKeepsTheEarlierState(t *testing.T) {
+func TestOldBaselineGetsTheUsedState(t *testing.T) {
 	t.Parallel()
-	redis := redisWith(t, "", "")
-	for format, hasState := range map[string]bool{"format 5": false, "format 6": true, "format 7": true, "format 8": true, "format 9": true} {
-		dir := t.TempDir()
-		setuptest.WriteProgram(t, filepath.Join(dir, "known.txt"), format+"\n")
-		sum, _ := runNew(t, dir, redis, redis, "matrix/live_alone_client_unblock", "--baseline", "known.txt")
-		preloaded := sum.Outcomes.Steps[outcome.Equal] == 6
-		warned := strings.Contains(strings.Join(sum.LeftOut, " "), "predates format 9")
-		if sum.ExitCode != 0 || preloaded != hasState || warned == (format == "format 9") {
-			t.Errorf("%s: exit %d, preloaded: %t, left out: %q", format, sum.ExitCode, preloaded, sum.LeftOut)
-		}
+	dir, redis := t.TempDir(), redisWith(t, "", "")
+	setuptest.Write(t, filepath.Join(dir, "known.txt"), "format 5\n")
+	sum, _ := runNew(t, dir, redis, redis, "matrix/live_alone_client_unblock", "--baseline", "known.txt")
+	if sum.ExitCode != 0 || sum.Outcomes.Steps[outcome.Equal] != 6 || sum.LeftOut != nil {
+		t.Errorf("exit %d, steps: %v, left out: %q", sum.ExitCode, sum.Outcomes.Steps, sum.LeftOut)
 	}
 }
 

@@ -48,7 +48,7 @@ func (r *Result) Line() string {
 	case r.isHiddenByOtherFailure():
 		title = r.seen.Other.Title
 	}
-	if title == "" || evidence.OmitsShipped() {
+	if title == "" || evidence.HidesShipped(false) {
 		return r.Sentence()
 	}
 	return safetext.Line(r.Sentence() + ": " + title)

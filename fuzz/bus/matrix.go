@@ -9,7 +9,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
@@ -44,8 +43,8 @@ func (e *Engine) sendSafeMatrix(ctx context.Context, b *batch) []result {
 func (e *Engine) cannotCompareMatrix() outcomes.Outcome {
 	lacksViews := e.gaps.uncounted && e.referenceKind() != refkind.OtherBuild // without packet counts, every link would seem lost
 	switch {
-	case e.env.Baseline.Predates().Has(checks.PacketMatrix):
-		return outcomes.OldBaseline
+	case e.env.Baseline.AllowsUnrecorded():
+		return outcomes.BuiltInBaseline
 	case len(e.lanes) == 0 || lacksViews:
 		return outcomes.Unavailable
 	}
@@ -80,9 +79,6 @@ func (e *Engine) sendUnsafeMatrix(ctx context.Context, b *batch, failed []string
 		packets := packetmatrix.Packets(sheet)
 		defined = append(defined, sheetJob{sheet: sheet, packets: slices.DeleteFunc(slices.Clone(packets), isUndefined)})
 		undefined = append(undefined, sheetJob{sheet: sheet, packets: slices.DeleteFunc(packets, isDefined)})
-	}
-	if e.env.Baseline.Predates().Has(checks.PacketMatrix) {
-		return []result{leftOut(outcomes.OldBaseline, slices.Concat(defined, undefined)...)}
 	}
 	defer holdModelToRecording(ctx, sheets)
 	if e.referenceKind() != refkind.OtherBuild || e.cannotCompareMatrix() != "" || !e.asksReference() {

@@ -101,8 +101,8 @@ func (e *Engine) open(ctx context.Context) (err error) {
 			ln.omit, ln.hidden = env.Omit, e.hidden
 			if len(e.hidden) > 0 { // the snapshot of a case cannot leave out a view
 				ln.noFacts = outcomes.Unavailable
-			} else if !env.Baseline.Current() {
-				ln.noFacts = outcomes.OldBaseline
+			} else if env.Baseline.AllowsUnrecorded() {
+				ln.noFacts = outcomes.BuiltInBaseline
 			}
 			e.lanes = append(e.lanes, ln)
 		}

@@ -273,8 +273,8 @@ func TestFactsOfAnEpisodeAreCounted(t *testing.T) {
 	if r := e.compareOn(t.Context(), ln, episode); r.Facts[outcomes.AfterReset] != 1 || r.Restarts != 2 || r.Facts.Total() != first.Total()+1 {
 		t.Errorf("%d restarts, facts %s after %s", r.Restarts, r.Facts, first)
 	}
-	ln.noFacts = outcomes.OldBaseline
-	if got := e.compareOn(t.Context(), ln, episode).Facts.String(); got != "1: 1 not compared (old-baseline 1)" {
+	ln.noFacts = outcomes.BuiltInBaseline
+	if got := e.compareOn(t.Context(), ln, episode).Facts.String(); got != "1: 1 not compared (built-in-baseline 1)" {
 		t.Error(got)
 	}
 }

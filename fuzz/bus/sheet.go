@@ -38,7 +38,6 @@ type sheetJob struct {
 // cut returns the case that sends some of a job's packets.
 func (job sheetJob) cut(packets []*scenario.Step) *scenario.Case {
 	c := packetmatrix.Only(job.sheet, packets...)
-	c.Header.Since = 0
 	c.Header.TargetOnly, c.Header.ProbeAtEnd = job.check == targetSurvives, job.check != targetSurvives
 	if job.hardened { // so that a finding's saved case also runs in this mode
 		c.StepList()[0].SetOption("mode", runner.Hardened)

@@ -104,7 +104,7 @@ func (r *runner) stillOpen() string {
 	switch {
 	case names == nil:
 		return ""
-	case evidence.OmitsShipped() || evidence.HidesShipped(false):
+	case evidence.HidesShipped(false):
 		names = []string{fmt.Sprint(len(names), " in all")}
 	}
 	return text + strings.Join(names, ", ") + "; use a longer --max-time"
@@ -171,7 +171,7 @@ func (s *Summary) replayedFailures() []*bugpage.Page {
 
 // showsBugs reports whether no bug of the collection has to be withheld. Any bug that an earlier campaign has found may have shipped since.
 func (s *Summary) showsBugs() bool {
-	if s.Oracle == noOracle && !evidence.OmitsShipped() {
+	if s.Oracle == noOracle && !evidence.HidesShipped(false) {
 		return true
 	}
 	return !s.Bugs.HasUnlisted() && !slices.ContainsFunc(s.listedBugs(), func(p *bugpage.Page) bool {

@@ -81,9 +81,6 @@ func (s *Summary) leftOut() (lines []string) {
 			lines = append(lines, fmt.Sprintf("episodes in which the target stalls in virtual time only: %d; %s has an input", g.Count, g.Dir))
 		}
 	}
-	if s.Bugs != nil && s.Bugs.Unreduced > 0 {
-		lines = append(lines, fmt.Sprintf("further bugs, which are not reduced yet: %d; the next campaign reduces and announces them", s.Bugs.Unreduced))
-	}
 	if s.Bugs != nil && s.Bugs.Unreadable > 0 {
 		lines = append(lines, fmt.Sprintf("files of bugs that cannot be read: %d; %s lists them", s.Bugs.Unreadable, s.Bugs.Index))
 		lines = append(lines, s.Bugs.Problems...)

@@ -26,11 +26,11 @@ import (
 // fields and the files that are allowed.
 
 // isPublic reports whether a finding is a different answer, or a failure that [judge.Public] allows. Without a reference, failures are withheld
-// only if the user has asked for that.
+// only in CI, or if the user has asked for that.
 func (s *Summary) isPublic(g *triage.Group) bool {
 	onReference := g.ReferenceFailed || g.Kind.OfOracle() || g.Ruling.IsInherited() || g.Ruling == outcome.Fixed
 	switch {
-	case s.Oracle == noOracle && !evidence.OmitsShipped():
+	case s.Oracle == noOracle && !evidence.HidesShipped(false):
 		return true
 	case g.Kind == triage.Divergence:
 		return !onReference

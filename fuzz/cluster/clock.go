@@ -7,14 +7,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
@@ -22,16 +20,12 @@ import (
 
 // chooseMeans decides what the generated schedules may use, such as virtual time and new addresses for nodes. For a schedule that the user has given,
 // it decides between real and virtual time.
-func (e *Engine) chooseMeans(ctx context.Context, env campaign.Env) error {
+func (e *Engine) chooseMeans(ctx context.Context) error {
 	choice, given := clock.Chosen(ctx), e.opts.Schedule
-	isOld := env.Baseline.Predates().Has(checks.Storms)
-	e.means.Addresses = !isOld && !slices.ContainsFunc(e.servers(), func(s *live.Server) bool { return !s.CanMove() })
-	e.means.IPs = e.means.Addresses && e.drawsIPs(env)
+	e.means.Addresses = !slices.ContainsFunc(e.servers(), func(s *live.Server) bool { return !s.CanMove() })
+	e.means.IPs = e.means.Addresses && e.drawsIPs()
 	switch {
 	case choice == clock.Real, choice == "" && given != nil && given.Engine != plan.Virtual:
-		return nil
-	case choice == "" && given == nil && isOld:
-		e.LeftOut = append(e.LeftOut, clock.LeftOut+"the baseline predates it, as it does new addresses and the check \"applies\"")
 		return nil
 	}
 	why := e.enableTurns(ctx)
@@ -48,22 +42,17 @@ func (e *Engine) chooseMeans(ctx context.Context, env campaign.Env) error {
 	return ctx.Err()
 }
 
-// drawsIPs reports whether generated schedules may give a restarted node a new IP address, and not only new ports. If the baseline or a server rules
-// that out, it adds the reason to e.LeftOut.
-func (e *Engine) drawsIPs(env campaign.Env) bool {
-	var why string
-	switch {
-	case e.opts.Schedule != nil || !e.opts.Plan.Faults.Has(plan.Kill):
+// drawsIPs reports whether generated schedules may give a restarted node a new IP address, and not only new ports. If a server rules that out, it
+// adds the reason to e.LeftOut.
+func (e *Engine) drawsIPs() bool {
+	if e.opts.Schedule != nil || !e.opts.Plan.Faults.Has(plan.Kill) {
 		return false
-	case env.Baseline.Predates().Has(checks.IPAddresses):
-		why = "the baseline predates them"
-	case slices.ContainsFunc(e.servers(), func(s *live.Server) bool { return !s.CanAnnounce() }):
-		why = "they need " + needsOfIPs
-	default:
-		return true
 	}
-	e.LeftOut = append(e.LeftOut, "new IP addresses: "+why)
-	return false
+	if slices.ContainsFunc(e.servers(), func(s *live.Server) bool { return !s.CanAnnounce() }) {
+		e.LeftOut = append(e.LeftOut, "new IP addresses: they need "+needsOfIPs)
+		return false
+	}
+	return true
 }
 
 // servers returns each server once, those of the target's side first.
@@ -79,7 +68,7 @@ func (e *Engine) servers() (list []*live.Server) {
 // enableTurns probes whether the servers can run in virtual time, and enables it for the sides that can. It returns why some server cannot run in
 // virtual time, or nil if all can.
 func (e *Engine) enableTurns(ctx context.Context) error {
-	pair := virtual.Pair{Target: e.forProbe(ctx, e.target.New), Kind: e.referenceKind, Required: true}
+	pair := virtual.Pair{Target: e.forProbe(ctx, e.target.New), Kind: e.referenceKind}
 	if e.oracle.New != nil && e.oracle.New != e.target.New {
 		pair.Reference = e.forProbe(ctx, e.oracle.New)
 	}

@@ -37,7 +37,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
@@ -101,7 +100,7 @@ func New(ctx context.Context, env campaign.Env, opts Options) (_ *Engine, err er
 		err = e.probeOld(ctx)
 	}
 	if err == nil {
-		err = e.chooseMeans(ctx, env)
+		err = e.chooseMeans(ctx)
 	}
 	if err == nil && opts.Schedule != nil {
 		e.opts.Schedule = e.onChosenClock(opts.Schedule)
@@ -279,7 +278,6 @@ func (e *Engine) makeRoom() {
 func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) (first, second *record.Run, _ error) {
 	opts.Without, opts.Load, opts.Waivers = e.without, &e.load, e.waiversFor(opts.Sought)
 	opts.GoesOn = opts.GoesOn || s.Engine == plan.Virtual
-	opts.TrustsApplied = e.baseline.Predates().Has(checks.Storms)
 	runs, errs := [2]*record.Run{{}, {}}, make([]error, len(sides))
 	inRealTime := slices.DeleteFunc(slices.Clone(sides), func(side live.Side) bool { return runsVirtually(s, side) })
 	if err := e.room.Acquire(ctx, int64(s.Nodes*len(inRealTime))); err != nil {

@@ -151,8 +151,8 @@ func (ep *episode) final(ctx context.Context) (*difference, error) {
 		ep.p.facts.Add(outcome.AfterFailure, 1)
 	case ep.e.bed.layout != cmdgen.LayoutPuppets: // real peers have timers
 		ep.p.facts.Add(outcome.Timers, 1)
-	case !ep.e.opts.Baseline.Current():
-		ep.p.facts.Add(outcome.OldBaseline, 1)
+	case ep.e.opts.Baseline.AllowsUnrecorded():
+		ep.p.facts.Add(outcome.BuiltInBaseline, 1)
 	default:
 		d, err = ep.p.snapshot(ctx)
 	}

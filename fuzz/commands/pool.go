@@ -7,7 +7,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 )
 
 // pool runs episodes at once, each on the servers of an idle engine. The engine that gets the first episode provides the other methods.
@@ -31,11 +30,7 @@ func NewParallel(opts Options, n int) campaign.Engine {
 }
 
 // Learn adds the commands that the reference has gained, and must precede the first episode.
-// A baseline from before that check leaves the new commands out, unless the user names the commands to run.
 func (p *pool) Learn(reference calls.Catalog) {
-	if p.opts.Baseline.Predates().Has(checks.NewCommands) && p.opts.Only == nil {
-		return
-	}
 	catalog := reference.ForSwarm().ForStreams()
 	for _, e := range p.all {
 		e.catalog = catalog

@@ -40,7 +40,6 @@ type Baseline struct {
 	offers  bool                 // see [Baseline.Offer]
 	pruned  bool                 // what is fixed has been removed from the user's files
 	unheld  bool                 // see [Baseline.SendKnownBugs]
-	migrate bool                 // see [Baseline.Migrate]
 	*known.Set
 
 	recorded          witness.References // of the built-in lists in use
@@ -163,25 +162,8 @@ func (b *Baseline) ListsAll(c *scenario.Case, res *verdict.Result, step *verdict
 	})
 }
 
-// usesBuiltIn reports whether the list of another server is in use. The packets that are held back from the reference are no such list.
-func (b *Baseline) usesBuiltIn() bool {
-	return slices.ContainsFunc(b.lists, func(d *known.Differences) bool { return slices.Contains(b.builtIn, d) })
-}
-
-// Migrate says that an update runs every case, so that it can bring the file to the latest format.
-func (b *Baseline) Migrate() { b.migrate = b.file != "" }
-
-// OnlyNew says that the sides are two builds. The fix of a known bug then needs no entry, and a file without lasting entries turns no
-// check off, unless it states a format. It then has at least the checks that two builds began with.
-func (b *Baseline) OnlyNew() {
-	const firstForTwoBuilds = 4
-	b.referenceKind = refkind.OtherBuild
-	for _, d := range b.own {
-		if len(d.Omits)+len(d.Holds) == 0 && !slices.ContainsFunc(d.Entries, func(e known.Difference) bool { return e.Once == "" }) {
-			d.Format, d.BeforeProbe = max(firstForTwoBuilds, cmp.Or(d.Format, known.LatestFormat)), false
-		}
-	}
-}
+// OnlyNew says that the sides are two builds. The fix of a known bug then needs no entry.
+func (b *Baseline) OnlyNew() { b.referenceKind = refkind.OtherBuild }
 
 // Confirm does nothing, and returns "".
 //

@@ -97,34 +97,19 @@ func TestSnapshotEntries(t *testing.T) {
 	}
 }
 
-// A file keeps the checks that it was made with, until an update runs every case.
-func TestMigration(t *testing.T) {
-	for format := known.Format; format < known.LatestFormat; format++ {
-		name := file(t, fmt.Sprintf("format %d\nok | %s | kept\n", format, wrongSlot))
-		for _, complete := range []bool{false, true} {
-			b, want := load(t, true, name), format
-			if complete {
-				b.Migrate()
-				want = known.LatestFormat
-			}
-			if _, err := b.Write(&evidence.Summary{BaselineFormat: b.Format()}); err != nil {
-				t.Fatal(err)
-			}
-			if b = load(t, false, name); b.Format() != want || !(hit{name: "x/a", key: wrongSlot}).accepted(b) {
-				t.Errorf("complete: %t: format %d, want %d with the old entry", complete, b.Format(), want)
-			}
+// The format line decides nothing: an entry accepts the same with any number or none, and no check is turned off.
+func TestEveryFormatIsReadAlike(t *testing.T) {
+	for format := range known.Format + 1 {
+		text := fmt.Sprintf("ok | %s | kept\n", wrongSlot)
+		if format > 0 {
+			text += fmt.Sprintf("format %d\n", format)
 		}
-	}
-	if got := load(t, false, file(t, "ok | fixes=all | advised\n")).Format(); got != known.LatestFormat {
-		t.Errorf("a file with the advised line alone has format %d", got)
-	}
-}
-
-func TestFormatOfAFileWithoutEntries(t *testing.T) {
-	for text, want := range map[string]int{"": known.LatestFormat, "format 2\n": 4, "format 4\n": 4, "format 5\n": 5} {
 		b := load(t, false, file(t, text))
-		if b.OnlyNew(); b.Format() != want {
-			t.Errorf("%q has format %d between two builds, want %d", text, b.Format(), want)
+		if !(hit{name: "x/a", key: wrongSlot}).accepted(b) || (hit{name: "x/a", key: wrongType}).accepted(b) {
+			t.Errorf("format %d does not accept exactly its entry", format)
+		}
+		if b.AllowsUnrecorded() {
+			t.Errorf("format %d leaves out the snapshots", format)
 		}
 	}
 }
@@ -186,28 +171,6 @@ func TestListsAllIgnoresWhatAnUpdateAdds(t *testing.T) {
 	}
 	if b.ListsAll(c, res, differing("a keys")) || b.ListsAll(c, res, differing("a role", "a keys")) {
 		t.Error("a difference that only the update accepts is listed")
-	}
-}
-
-// Only a file that a release without snapshots could have read turns them off, and any update turns them on.
-func TestCoversSnapshots(t *testing.T) {
-	const entry = "ok | " + wrongType + " | a test\n"
-	for text, want := range map[string]bool{
-		entry:                                  false,
-		"format 2\n" + entry:                   true,
-		"ok | fixes=all | we have the fixes\n": true,
-		"skip | bugs=valkey-9.1 | inherited\n": true,
-	} {
-		name := file(t, text)
-		if got := load(t, false, name).CoversSnapshots(); got != want {
-			t.Errorf("%q covers snapshots: %t, want %t", text, got, want)
-		}
-		if _, err := load(t, true, name).Write(&evidence.Summary{}); err != nil {
-			t.Fatal(err)
-		}
-		if !load(t, false, name).CoversSnapshots() {
-			t.Errorf("%q does not cover snapshots after an update that found nothing new", text)
-		}
 	}
 }
 

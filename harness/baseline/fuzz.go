@@ -124,10 +124,6 @@ func (b *Baseline) WriteFindings() (note string, err error) {
 	for _, e := range b.added[b.saved:] {
 		sections = append(sections, known.Section{Severity: causekey.SeverityOf(e.Cause), Entries: []known.Difference{e}})
 	}
-	format := known.Format
-	if len(b.own[len(b.own)-1].Entries) == 0 { // an older format would turn off the very checks that have found the entries
-		format = b.Format()
-	}
 	b.saved = len(b.added)
-	return b.write(sections, len(sections), format)
+	return b.write(sections, len(sections))
 }

@@ -49,9 +49,6 @@ func (b *Baseline) Offered(sum *evidence.Summary) *evidence.Offer {
 	if offer.Paragraphs == nil {
 		return nil
 	}
-	if b.once == "" && (!offer.InUse || len(b.own[len(b.own)-1].Entries) == 0) { // a file without a format line turns checks off
-		offer.Paragraphs = append(offer.Paragraphs, fmt.Sprint("format ", b.Format()))
-	}
 	return offer
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -24,6 +25,17 @@ func (b *Baseline) openRecorded(list *known.Differences) error {
 	set, err := witness.Open(list.Name())
 	b.recorded = append(b.recorded, set)
 	return err
+}
+
+// AllowsUnrecorded reports whether a built-in list lets the target answer like another server than the reference. Nothing says what that server
+// would show in a snapshot, or answer to the packet matrix in a campaign, so those are left out and counted. b may be nil.
+func (b *Baseline) AllowsUnrecorded() bool {
+	if b == nil || b.referenceKind == refkind.OtherBuild {
+		return false
+	}
+	return slices.ContainsFunc(b.lists, func(d *known.Differences) bool {
+		return slices.Contains(b.builtIn, d) && !d.Covers(b.reference.Product, b.reference.Version)
+	})
 }
 
 // Recordings returns the answers that the built-in baselines in use accept in a case.

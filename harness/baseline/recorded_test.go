@@ -151,23 +151,48 @@ func TestUnaskedList(t *testing.T) {
 		if onlyNew {
 			b.OnlyNew()
 		}
-		if b.BindForFuzzing(oracle.ParseShort(target)); !b.Current() {
-			t.Errorf("%s has format %d", target, b.Format())
+		if b.BindForFuzzing(oracle.ParseShort(target)); b.AllowsUnrecorded() {
+			t.Errorf("%s has no snapshots", target)
 		}
 	}
 }
 
 // Holding back what breaks the reference turns no check off. A built-in list does.
-func TestCurrentWithoutAFile(t *testing.T) {
-	for reference, want := range map[string]bool{"redis 8.6.3": false, "valkey 9.1.2": true} {
+func TestListInACampaign(t *testing.T) {
+	for reference, want := range map[string]bool{"redis 8.6.3": true, "valkey 9.1.2": false} {
 		b, err := baseline.Load(nil, false)
 		if err != nil {
 			t.Fatal(err)
 		}
 		b.Against(oracle.ParseShort(reference))
 		b.BindForFuzzing(oracle.ParseShort("valkey 9.1.2"))
-		if b.Current() != want {
-			t.Errorf("against %s: got %t, with format %d", reference, b.Current(), b.Format())
+		if b.AllowsUnrecorded() != want {
+			t.Errorf("against %s: got %t", reference, !want)
+		}
+	}
+}
+
+// A named list leaves out the snapshots only if it is about another server than the reference, and never between two builds.
+func TestNamedList(t *testing.T) {
+	for _, row := range []struct {
+		list, reference string
+		twoBuilds, want bool
+	}{
+		{"valkey-9.1", "redis 8.6.3", false, true},
+		{"valkey-9.1", "valkey 9.1.2", false, false},
+		{"valkey-9.1", "redis 8.6.3", true, false},
+		{"redis-8.6", "redis 8.6.3", false, false},
+	} {
+		b, err := baseline.Load([]string{row.list}, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if row.twoBuilds {
+			b.OnlyNew()
+		}
+		b.Against(oracle.ParseShort(row.reference))
+		if got := b.AllowsUnrecorded(); got != row.want {
+			t.Errorf("%+v: got %t", row, got)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 			written[key] = true
 		}
 	}
-	note, err := b.write(sections, fresh, cmp.Or(sum.BaselineFormat, known.Format))
+	note, err := b.write(sections, fresh)
 	for i := range sum.Causes {
 		switch c := &sum.Causes[i]; {
 		case written[c.Cause] && err == nil:
@@ -262,11 +262,11 @@ func (b *Baseline) listing(cause string, hits evidence.Hits) *known.Listing {
 }
 
 // write adds entries to the user's file, or creates it. fresh is how many of them are new causes.
-func (b *Baseline) write(sections []known.Section, fresh, format int) (note string, err error) {
-	// A file that is missing or has an older format gets the format line even if nothing is new, so that later runs compare all that this one did.
+func (b *Baseline) write(sections []known.Section, fresh int) (note string, err error) {
+	// A missing file is created even if nothing is new, because later runs name it.
 	_, missing := os.Stat(b.file)
-	if missing != nil || b.own[len(b.own)-1].Format < format || slices.ContainsFunc(sections, func(s known.Section) bool { return len(s.Entries) > 0 }) {
-		if err := known.AddInFormat(b.file, baselineHead, sections, time.Now(), format); err != nil {
+	if missing != nil || slices.ContainsFunc(sections, func(s known.Section) bool { return len(s.Entries) > 0 }) {
+		if err := known.Add(b.file, baselineHead, sections, time.Now()); err != nil {
 			return "", fmt.Errorf("--update-baseline: %w", err)
 		}
 	}

@@ -25,6 +25,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // Options say what is tested, and against what.
@@ -47,7 +49,8 @@ type Options struct {
 	Mode string
 	// Retries is how often a case that did not pass is retried at most. Zero means 3, and a negative number disables retries.
 	Retries int
-	// FailFlaky fails a case that did not pass at first and passed its retries. Otherwise it passes, and is logged as flaky.
+	// FailFlaky also fails a case in which the target missed a time limit once, as --fail-flaky does. Any other flaky case of the target fails
+	// without it.
 	FailFlaky bool
 	// Profiles limit the cases to those of these profiles: "routing", "server", "migration", "failover", "bus". The default is all.
 	Profiles []string
@@ -93,6 +96,7 @@ type session struct {
 	suite    *gate.Suite
 	results  map[string]chan *verdict.Result // by case name, with one result for each mode
 	compared atomic.Bool                     // a case was not skipped
+	withheld atomic.Int64                    // failures that a CI job must not name
 	stopped  error                           // why a case has no result; valid once its channel is closed
 }
 
@@ -161,6 +165,10 @@ func (s *session) run(t *testing.T, list []*scenario.Case, seed uint64) {
 		for _, note := range s.suite.Baseline.Notes(false) {
 			t.Log(note)
 		}
+		s.judgeStrayFailures(t)
+		if n := s.withheld.Load(); n > 0 {
+			t.Errorf("conformance: inputs with %s: %d; to see them, run locally or set %s=show", outcome.MayHaveShipped, n, evidence.ShippedVariable)
+		}
 		if len(list) > 0 && !s.compared.Load() && resources.Short(ctx) == nil {
 			t.Error("conformance: every case was skipped, so nothing was compared")
 		}
@@ -175,6 +183,21 @@ func (s *session) run(t *testing.T, list []*scenario.Case, seed uint64) {
 	}()
 }
 
+// judgeStrayFailures fails t for each crash or hang of the target that no case has shown, such as one in the probe of features.
+func (s *session) judgeStrayFailures(t *testing.T) {
+	if s.suite.Baseline.Skip("server/any") != "" {
+		return
+	}
+	for _, row := range register.Of(s.suite.Oracle, s.suite.Target).Unruled() {
+		if evidence.HidesShipped(false) {
+			s.withheld.Add(1)
+			continue
+		}
+		t.Errorf("conformance: the target has failed in %s: %s; to leave that out, add the baseline line: skip | server/* | REASON",
+			safetext.Line(row.Input.Name), safetext.Line(row.Signature.String()))
+	}
+}
+
 // judge makes the results of a case, one for each mode, the result of its subtest.
 func (s *session) judge(t *testing.T, c *scenario.Case, results <-chan *verdict.Result) {
 	var skips []string
@@ -182,6 +205,10 @@ func (s *session) judge(t *testing.T, c *scenario.Case, results <-chan *verdict.
 		r, finished := <-results
 		if !finished {
 			t.Fatalf("conformance: %v", s.stopped)
+		}
+		if s.withholds(r) {
+			skips = append(skips, "withheld")
+			continue
 		}
 		if why := safetext.Line(r.Flaky()); why != "" {
 			t.Logf("flaky [%s]: %s", r.Mode, why)
@@ -207,6 +234,23 @@ func (s *session) judge(t *testing.T, c *scenario.Case, results <-chan *verdict.
 	if len(skips) == cap(results) {
 		t.Skip(skips[0])
 	}
+}
+
+// withholds reports whether a result has a failure that may have shipped and that this CI job must not name, and counts it. Its subtest is then only
+// skipped, because a failed subtest would give the case away.
+func (s *session) withholds(r *verdict.Result) bool {
+	if !evidence.HidesShipped(false) {
+		return false
+	}
+	s.suite.MarkPrivate(r)
+	if entry := evidence.Entry(r, "", nil); !entry.Withhold() {
+		return false
+	}
+	s.compared.Store(true)
+	if v := s.suite.Decisive(r).Verdict; v != verdict.Pass && v != verdict.Known {
+		s.withheld.Add(1)
+	}
+	return true
 }
 
 // failure describes a result that did not pass.

@@ -302,7 +302,7 @@ func sumUp(s *Summary, shards []*shard) {
 		}
 	}
 	s.DurationMS, s.Live, s.Pipeline = 0, true, shards[0].Pipeline
-	s.BaselineFormat, s.Builds = shards[0].BaselineFormat, shards[0].Builds
+	s.Builds = shards[0].Builds
 	var stopped, parts []string
 	stoppedSteps := 0
 	var causes []CauseEntry
@@ -310,7 +310,7 @@ func sumUp(s *Summary, shards []*shard) {
 	for n, sh := range shards {
 		s.StartedUTC = min(s.StartedUTC, sh.StartedUTC)
 		s.DurationMS = max(s.DurationMS, sh.DurationMS) // shards run in parallel
-		s.Pace, s.BaselineFormat = max(s.Pace, sh.Pace), min(s.BaselineFormat, sh.BaselineFormat)
+		s.Pace = max(s.Pace, sh.Pace)
 		s.Live = s.Live && sh.Live
 		s.LeftOut = slices.Compact(slices.Sorted(slices.Values(append(s.LeftOut, sh.leftOut(shards[:n])...))))
 		s.Pairs = append(s.Pairs, sh.Pairs...)

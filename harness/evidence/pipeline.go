@@ -9,15 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/ci"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// PipelineVariable names the pipeline on CI systems that [Pipeline] does not know, and overrides the others.
-const PipelineVariable = "SLOTDIFF_PIPELINE"
-
 // Pipeline identifies the CI pipeline that this process belongs to, or is empty. It stays the same when a job is retried.
 func Pipeline() string {
-	return cmp.Or(os.Getenv(PipelineVariable), os.Getenv("GITHUB_RUN_ID"), os.Getenv("CI_PIPELINE_ID"))
+	return cmp.Or(os.Getenv(ci.PipelineVariable), os.Getenv("GITHUB_RUN_ID"), os.Getenv("CI_PIPELINE_ID"))
 }
 
 // OfPipeline returns the results that belong to this process's pipeline, or all of them outside of one. Results that name no pipeline
@@ -25,13 +23,13 @@ func Pipeline() string {
 func OfPipeline[T any](results []T, pipelineOf func(T) string) ([]T, error) {
 	own := Pipeline()
 	labeled := slices.ContainsFunc(results, func(r T) bool { return pipelineOf(r) != "" })
-	if own == "" || !labeled && os.Getenv(PipelineVariable) == "" {
+	if own == "" || !labeled && os.Getenv(ci.PipelineVariable) == "" {
 		return results, nil
 	}
 	kept := slices.DeleteFunc(slices.Clone(results), func(r T) bool { return pipelineOf(r) != own })
 	if len(kept) == 0 {
 		return nil, fmt.Errorf("none of the %d results is from pipeline %s; to merge those of another one, set %s", len(results), own,
-			PipelineVariable)
+			ci.PipelineVariable)
 	}
 	return kept, nil
 }
@@ -101,7 +99,7 @@ func SameBuild[S Shard](shards []S) error {
 			return fmt.Errorf("%s is from pipeline %q and %s from %q: remove the stale results", a.Dir, a.Pipeline, b.Dir, b.Pipeline)
 		case a.Pipeline == "" && a.Build != b.Build:
 			return fmt.Errorf("%s and %s tested different builds of the target: remove the stale results, or give all shards one %s", a.Dir,
-				b.Dir, PipelineVariable)
+				b.Dir, ci.PipelineVariable)
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/ci"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -29,7 +30,7 @@ const Withheld = "a crash or hang that has shipped"
 
 // HidesShipped reports whether they are withheld from an output. public is set for one that only a CI job has.
 func HidesShipped(public bool) bool {
-	return os.Getenv(ShippedVariable) != "show" && (public || Pipeline() != "" || OmitsShipped())
+	return os.Getenv(ShippedVariable) != "show" && (public || ci.InJob() || OmitsShipped())
 }
 
 // OmitsShipped reports whether they are withheld from the run directory.
@@ -170,7 +171,7 @@ func (s *Summary) WithoutShipped() *Summary {
 		StartedUTC: s.StartedUTC, DurationMS: s.DurationMS, Interrupted: s.Interrupted, Stopped: s.Stopped, NotRun: s.NotRun, Unselected: s.Unselected,
 		Shard: s.Shard, Selection: s.Selection, CaseSet: s.CaseSet, Pipeline: s.Pipeline, Live: s.Live, Pace: s.Pace, Witness: s.Witness,
 		Oracle: s.Oracle, Target: s.Target, Builds: s.Builds, Counts: s.Counts, ExitCode: s.ExitCode, Outcomes: s.Outcomes, Policy: s.Policy,
-		NotRunSteps: s.NotRunSteps, BaselineFormat: s.BaselineFormat, Profiles: scores(cases), IdleMasks: s.IdleMasks, Closest: s.Closest,
+		NotRunSteps: s.NotRunSteps, Profiles: scores(cases), IdleMasks: s.IdleMasks, Closest: s.Closest,
 		OtherServers: s.OtherServers, Untested: s.Untested, Offer: s.Offer, LeftOut: s.LeftOut, Pairs: s.Pairs,
 		Episodes: s.Episodes, BusEpisodes: s.BusEpisodes, Open: s.publicOpen(private),
 		Cases: cases, Hurried: ofOthers(s.Hurried), Changed: ofOthers(s.Changed), Unsteady: ofOthers(s.Unsteady),

@@ -68,8 +68,6 @@ type Summary struct {
 	Policy   outcome.Policy `json:"policy,omitzero"`
 	// NotRunSteps counts the steps of the cases in NotRun.
 	NotRunSteps int `json:"not_run_steps,omitempty"`
-	// BaselineFormat is the format whose checks and set-ups the run has used.
-	BaselineFormat int `json:"baseline_format,omitempty"`
 	// LeftOut has a sentence for each reason why the run has checked less than it could.
 	LeftOut []string `json:"left_out,omitempty"`
 	// Episodes are those of the swarm. Like BusEpisodes, it is nil for a run without a share of them, and for a merged one.

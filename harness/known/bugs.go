@@ -71,11 +71,6 @@ func (e *Difference) aboutBugs() bool {
 	return e.fixedBugs() != nil || e.skippedBugs() != nil
 }
 
-// NamesBugs reports whether the list has an entry that names bugs.
-func (d *Differences) NamesBugs() bool {
-	return slices.ContainsFunc(d.Entries, func(e Difference) bool { return e.aboutBugs() })
-}
-
 // AcceptFix returns why the lists accept the fix of a bug, or "".
 func (s *Set) AcceptFix(b *bugs.Bug) string {
 	return s.forBug(func(e *Difference) bool { return namesBug(e.fixedBugs(), b) })

@@ -49,12 +49,10 @@ type Differences struct {
 	// Product and Version come from the name fixtures/versions/<product>-<version>.txt. They are empty in a list for any server.
 	Product, Version string
 	// Format is the number on the file's format line. It is zero without one.
-	Format int
-	// BeforeProbe is set if the file shows that it was written without a probe for features.
-	BeforeProbe bool
-	Entries     []Difference
-	Omits       []Omit
-	Holds       []Hold
+	Format  int
+	Entries []Difference
+	Omits   []Omit
+	Holds   []Hold
 
 	digest [sha256.Size]byte   // of the text
 	blocks map[string]*Listing // by id, also those that no entry refers to

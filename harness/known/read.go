@@ -1,7 +1,6 @@
 package known
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"errors"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // Read reads a list. An entry is one line,
@@ -52,30 +50,14 @@ func Read(file string, text []byte) (*Differences, error) {
 			break
 		}
 	}
-	d.BeforeProbe = d.Format == 0 && (d.firstFormat || bytes.Contains(text, []byte(headBeforeProbe))) &&
-		!slices.ContainsFunc(d.Entries, func(e Difference) bool {
-			return e.Listing != nil || OfServer(e.Cause) || causekey.Parse(e.Cause).Subject == causekey.Snapshot
-		})
 	return d.Differences, errors.Join(errs...)
 }
 
-// Format is the least number that a changed file states on a line of its own. It has groups of causes, and listings at the end.
-const Format = 2
-
-// The later formats have the syntax of [Format]. Each says which checks, set-ups and cases the entries were made with, so only a run may
-// state it.
-const (
-	// StrictFormat is the first in which a fact, a directive or a reply that only the target lacks is a difference.
-	StrictFormat = 3
-	// LatestFormat is that of this release.
-	LatestFormat = 9
-)
+// Format is the number that a changed file states on a line of its own. A file with a lower number, or with none, is read in the same way. A higher
+// number is refused, because its entries may mean something that this release does not know.
+const Format = 9
 
 const formatWord = "format"
-
-// headBeforeProbe is in the first comment of a file that was created without a probe for features. A run with a probe may have added
-// its own kinds of entries since.
-const headBeforeProbe = "and change new to ok.\n# An entry can expire:"
 
 // MaxSize is the size of the largest list, in bytes.
 const MaxSize = 16 << 20
@@ -87,8 +69,6 @@ type reader struct {
 	*Differences
 	lines   map[string]int // the line of each entry, by cause and qualifiers
 	listing *Listing       // of the entry above, until a blank line
-	// firstFormat is set if an entry has the format of [Parse].
-	firstFormat bool
 }
 
 // columns splits an entry at the first two bars that have a blank on each side.
@@ -111,7 +91,6 @@ func (d *reader) read(n int, line string) error {
 			if err != nil {
 				return err
 			}
-			d.firstFormat = true
 			return d.add(n, old.difference())
 		}
 	}
@@ -179,8 +158,8 @@ func (d *reader) readFormat(words []string) (err error) {
 	if d.Format, err = strconv.Atoi(strings.Join(words, " ")); err != nil || d.Format < 1 {
 		return fmt.Errorf("want %s %d", formatWord, Format)
 	}
-	if d.Format > LatestFormat {
-		return fmt.Errorf("the file has format %d, and this slotdiff reads formats up to %d; use a later release", d.Format, LatestFormat)
+	if d.Format > Format {
+		return fmt.Errorf("the file has format %d, and this slotdiff reads formats up to %d; use a later release", d.Format, Format)
 	}
 	return nil
 }

@@ -34,11 +34,6 @@ var hints = map[string]string{
 // Add is [Update] for a file with sections. It puts each entry at the end of its section and each listing at the end of the file, which
 // then states its format.
 func Add(file, head string, sections []Section, now time.Time) error {
-	return AddInFormat(file, head, sections, now, Format)
-}
-
-// AddInFormat is [Add] for a file that is to state at least that format.
-func AddInFormat(file, head string, sections []Section, now time.Time, format int) error {
 	return edit(file, head, func(d *Differences, t *layout) {
 		sections = slices.Clone(sections)
 		for i := range sections {
@@ -56,8 +51,8 @@ func AddInFormat(file, head string, sections []Section, now time.Time, format in
 				}
 			}
 		}
-		if d.Format < format {
-			t.stateFormat(format)
+		if d.Format < Format {
+			t.stateFormat()
 		}
 	})
 }
@@ -150,8 +145,8 @@ func (t *layout) add(title, text string) {
 }
 
 // stateFormat replaces the format line, or adds one below the first comment.
-func (t *layout) stateFormat(format int) {
-	line := fmt.Sprint(formatWord, " ", format)
+func (t *layout) stateFormat() {
+	line := fmt.Sprint(formatWord, " ", Format)
 	if i := slices.IndexFunc(t.lines, func(l string) bool { return strings.HasPrefix(strings.TrimSpace(l), formatWord) }); i >= 0 {
 		t.lines[i] = line
 		return

@@ -61,7 +61,7 @@ func TestAddToAnOldFile(t *testing.T) {
 	s, d := add(t, file, section(causekey.Routing, "divergence any redirect: port", "a/port divergence any redirect: port"))
 	wantText(t, file, `# mine
 
-format 2
+format 9
 
 ok cases=below | divergence GET: nil, not bulk | old
   in a/old ID
@@ -107,7 +107,7 @@ func TestPrune(t *testing.T) {
 	}
 	const want = `# head
 
-format 2
+format 9
 
 ## Wrong data
 new cases=ID | divergence DEL: nil, not integer | why
@@ -185,7 +185,7 @@ func TestServerThatWasCalledRedis(t *testing.T) {
 func TestBrokenFormat(t *testing.T) {
 	for text, want := range map[string]string{
 		"format 99\n":                    "b.txt:1: the file has format 99",
-		"format two\n":                   "b.txt:1: want format 2",
+		"format two\n":                   "b.txt:1: want format 9",
 		"cases 12\n  in a/b\n":           "b.txt:1: want cases ID",
 		"cases abcdef\n\ncases abcdef\n": "b.txt:3: cases abcdef is already on line 1",
 	} {

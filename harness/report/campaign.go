@@ -118,7 +118,7 @@ func (f *finding) fuzzed() string {
 	if p := c.Bug; p != nil {
 		text += firstLines("stack", p.Stack)
 		if p.Unreduced {
-			text += labeled("steps", "not reduced; slotdiff reduce can continue")
+			text += labeled("steps", p.ReductionNote())
 		} else {
 			text += firstLines("steps", p.Steps)
 		}

@@ -88,7 +88,7 @@ func caveatsOf(s *evidence.Summary, lacks []string) (caveats []string) {
 func countUnscored(s *evidence.Summary) (n int) {
 	for i := range s.Cases {
 		c := &s.Cases[i]
-		countsAgainst := c.NotRun || c.Outcomes.Has(outcome.Skipped) || c.Outcomes.Has(outcome.NewCase)
+		countsAgainst := c.NotRun || c.Outcomes.Has(outcome.Skipped)
 		isCompared := c.Ruling == "" && (c.Verdict == verdict.Pass || c.Verdict == verdict.Known || c.Verdict == verdict.Fail)
 		if !countsAgainst && !isCompared {
 			n++

@@ -7,7 +7,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -18,7 +17,7 @@ import (
 // alwaysBroken returns the invariants that the probe has found broken on a new node of either side, before any input.
 func (cfg Config) alwaysBroken() []failure.Signature {
 	switch p := cfg.Probed; {
-	case p == nil || cfg.Explore || p.spares(checks.AllInvariants):
+	case p == nil || cfg.Explore:
 		return nil
 	case p.isPair():
 		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Broken, p.Reference.Broken))))

@@ -86,9 +86,6 @@ type Config struct {
 	Lie *liar.Fault
 	// Snapshot compares the facts of all nodes after the last step. It needs a live reference.
 	Snapshot bool
-	// OldChecks leaves out the checks that are newer than baseline formats 1 and 2: facts that only the reference shows, redis.conf directives and
-	// queries that only the target refuses, and missing replies in target-only cases.
-	OldChecks bool
 	// OnlyNew compares two builds with each other, and with nothing else. No version and no recording decides, both sides get the same set-up and
 	// checks, and a case goes on past a failed step wherever it can. An inherited failure does not stop RunAll.
 	OnlyNew bool

@@ -136,7 +136,7 @@ func (cfg Config) takesSnapshots() bool {
 
 // referenceAlone returns the configuration that runs a case on the reference, with the same input as in a run on both sides.
 func (cfg Config) referenceAlone(c *scenario.Case) Config {
-	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: Strict, Omit: cfg.Omit, OldChecks: cfg.OldChecks, starts: cfg.starts}
+	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: Strict, Omit: cfg.Omit, starts: cfg.starts}
 	alone.Unrecorded, alone.SkipEnd, alone.asked, alone.reportsNoBreach = cfg.Unrecorded, cfg.SkipEnd, true, true
 	if cfg.referenceKind() == refkind.OtherBuild {
 		alone = alone.against(refkind.OtherBuild)

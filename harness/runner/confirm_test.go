@@ -190,7 +190,7 @@ func TestCrashDuringTheTrialOfAField(t *testing.T) {
 	}
 	cfg := runner.Config{
 		Oracle: living(stats("1")), Target: living(stats("2"), dies("INFO STATS", "one"), stats("1")), Mode: runner.Strict, OnlyNew: true,
-		Probed: &runner.Probed{Reference: new(runner.Probed), Fields: new(noise.Fields)}, OldChecks: true, Again: &suite.Retry{Plays: 3},
+		Probed: &runner.Probed{Reference: new(runner.Probed), Fields: new(noise.Fields)}, Again: &suite.Retry{Plays: 3},
 	}
 	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na INFO stats | a\n----\na:1\n")
 	res := runner.RunAll(t.Context(), []*scenario.Case{c}, cfg, 1, runner.Events{})[0]

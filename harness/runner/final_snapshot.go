@@ -47,7 +47,7 @@ func (r *run) withoutSnapshot() outcome.Outcome {
 	case len(r.setUp) < 2:
 		return outcome.NoLiveReference
 	case !r.cfg.Snapshot:
-		return outcome.OldBaseline
+		return outcome.BuiltInBaseline
 	case p != nil && p.AvoidsQueries():
 		return outcome.ReferenceStops
 	case r.judge.MissesCommand():

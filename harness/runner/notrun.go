@@ -8,7 +8,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
@@ -30,8 +29,6 @@ type Probed struct {
 	// differences that the missing command causes. The result is kept if all its differences are listed, or if the target crashed, hung or broke an
 	// invariant.
 	TryAnyway bool
-	// SkipDebug skips the cases that need DEBUG if the target lacks it. It is for a baseline that was written without a probe.
-	SkipDebug bool
 	// Reference is what the probe has found out about the reference, if the sides are two builds. Only its Server is set. It is nil for any other kind
 	// of reference.
 	Reference *Probed
@@ -53,9 +50,6 @@ func (p *Probed) common() feature.Server {
 	}
 	return out
 }
-
-// spares reports whether a check is turned off because the baseline was written before that check existed. p may be nil.
-func (p *Probed) spares(check checks.Set) bool { return p != nil && p.Spared.Has(check) }
 
 // isPair reports whether the sides are two builds. They are always set up alike, though not always as Redis would be.
 func (p *Probed) isPair() bool { return p != nil && p.Reference != nil }
@@ -84,9 +78,6 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 	p, clash := r.cfg.Probed, r.clash()
 	if r.missing == 0 && clash == "" || r.cfg.despiteMissing {
 		return nil
-	}
-	if p.SkipDebug && r.missing.Has(feature.Debug) {
-		return r.skip("needs DEBUG, which the target lacks; --update-baseline records that", outcome.AcceptedLack)
 	}
 	var causes []verdict.Cause
 	for f := range r.missing.Each() {

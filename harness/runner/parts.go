@@ -8,7 +8,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
@@ -53,9 +52,8 @@ func (r *run) execution(ctx context.Context) execute.Config {
 	cfg := r.cfg
 	out := execute.Config{
 		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, Reference: cfg.referenceKind(), RetryPing: cfg.Again != nil,
-		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts, Strict: cfg.Probed != nil && !cfg.OldChecks,
-		LeftOut: cfg.leftOut, TargetFirst: judge.TargetFirst(ctx), WholeWaits: cfg.Probed.spares(checks.ShortWaits),
-		AlwaysBroken: cfg.alwaysBroken(), FirstInvariantOnly: cfg.Probed.spares(checks.AllInvariants),
+		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts, Strict: cfg.Probed != nil,
+		LeftOut: cfg.leftOut, TargetFirst: judge.TargetFirst(ctx), AlwaysBroken: cfg.alwaysBroken(),
 	}
 	if matrix.IsSheet(r.c.Case) {
 		out.ReferenceBugs = cfg.referenceBugs(ctx, r.c.Case)
@@ -73,7 +71,7 @@ func (r *run) comparison() compare.Config {
 	cfg := r.cfg
 	out := compare.Config{
 		Foreign: r.foreign, Reference: cfg.referenceKind(), Substitute: r.substituted(), Explore: cfg.Explore, FailFast: cfg.FailFast,
-		Omit: cfg.Omit, Causes: cfg.Causes, OldChecks: cfg.OldChecks || cfg.survivesOnly,
+		Omit: cfg.Omit, Causes: cfg.Causes, SurvivesOnly: cfg.survivesOnly,
 	}
 	if cfg.Oracle != nil {
 		out.Oracle = new(cfg.Oracle.Identity())

@@ -43,7 +43,7 @@ func (r *run) score() {
 		lacks, applies := r.lacksFor(st)
 		switch {
 		case !applies:
-		case res.Unreached == outcome.Skipped, res.Unreached == outcome.NewCase:
+		case res.Unreached == outcome.Skipped:
 			for name, n := range r.planned(sheet, st) {
 				res.Skipped.Add(name, outcome.Score{Skipped: n})
 			}

@@ -51,7 +51,7 @@ const (
 // fullSnapshot takes snapshots of both sides until they agree, usually for at most settleTime. Without a live oracle, the step's expected block stands
 // for the oracle's snapshot.
 func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*verdict.Step, compare.Observed) {
-	facts := &state.Comparison{Lenient: r.cfg.OldChecks, Redials: r.traits.Redials(), Timed: r.traits.TimedCounters()}
+	facts := &state.Comparison{Redials: r.traits.Redials(), Timed: r.traits.TimedCounters()}
 	r.facts = nil
 	defer func() { r.res.Facts.Merge(facts.Tally()) }()
 	begun := time.Now()

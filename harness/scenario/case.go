@@ -81,8 +81,6 @@ type Header struct {
 	Login []string
 	// SmallBuffers ("buffers: small") makes a node's links to puppets fill up after a few packets.
 	SmallBuffers bool
-	// Since is the first format of baselines that knows the case. A run with an older baseline leaves the case out. Zero means every format.
-	Since int
 	// ProbeAtEnd ("probe: end") keeps the harness from sending commands of its own between steps. It is for cases that stall a
 	// node on purpose, or that would see those commands.
 	ProbeAtEnd bool

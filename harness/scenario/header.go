@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -19,6 +18,9 @@ type headerKey struct {
 	set  func(p *parser, h *Header, value string, col int)
 	get  func(h *Header) string
 }
+
+// retiredKey is in cases that earlier releases have stored. It means nothing, and is dropped.
+const retiredKey = "since"
 
 var headerKeys = []headerKey{
 	{"scenario", setScenario, func(h *Header) string { return h.Scenario }},
@@ -39,7 +41,6 @@ var headerKeys = []headerKey{
 	{"compare", setCompare, formatCompare},
 	{"reference", setReference, func(h *Header) string { return h.Reference }},
 	{"redis-bug", setRedisBug, func(h *Header) string { return h.RedisBug.String() }},
-	{"since", setSince, func(h *Header) string { return strings.TrimPrefix(strconv.Itoa(h.Since), "0") }},
 	textKey("recorded", func(h *Header) *string { return &h.Recorded }),
 	{"deadline", setDeadline, func(h *Header) string {
 		if h.Deadline == 0 {
@@ -52,13 +53,6 @@ var headerKeys = []headerKey{
 func setLogin(p *parser, h *Header, v string, col int) {
 	if h.Login = strings.Fields(v); len(h.Login) != 2 {
 		p.fail(col, "write a user and a password, as in login: default secret", "bad login %q", v)
-	}
-}
-
-func setSince(p *parser, h *Header, v string, col int) {
-	var err error
-	if h.Since, err = strconv.Atoi(v); err != nil || h.Since < 1 {
-		p.fail(col, "write the number in the format line of a baseline, as in since: 3", "bad since %q", v)
 	}
 }
 
@@ -125,6 +119,7 @@ func (p *parser) header() {
 		col := len(line) - len(value) + 1
 		i := slices.IndexFunc(headerKeys, func(k headerKey) bool { return k.name == key })
 		switch {
+		case key == retiredKey:
 		case i < 0:
 			hint := cmp.Or(suggest.DidYouMean(key, HeaderKeys()), "keys: "+strings.Join(HeaderKeys(), " "))
 			p.fail(1, hint, "unknown header key %q", key)

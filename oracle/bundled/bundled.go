@@ -1,6 +1,5 @@
-// Package bundled (not meant for import) runs slotdiff's own node through the process driver. Inside a checkout it builds cmd/slotnode;
-// elsewhere it re-executes the running program as a node. slotnode is preferred because it starts faster: slotdiff links much that a node
-// never uses.
+// Package bundled (not meant for import) runs slotdiff's own node through the process driver. Inside a checkout it builds cmd/slotnode,
+// and fails if that does not compile. Elsewhere it re-executes the running program as a node.
 //
 // The package does not import the node. A program that can act as one declares that by calling Main.
 package bundled
@@ -9,12 +8,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime/debug"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/runenv"
@@ -58,12 +54,12 @@ func Open(ctx context.Context, progress func(string)) (_ *Driver, err error) {
 		}
 	}()
 	bin := process.Binary{Env: os.Environ(), Source: "cmd/slotnode"}
-	exe, err := d.build(ctx)
-	switch {
-	case err == nil:
-	case !canBeNode || ctx.Err() != nil:
-		return nil, err
-	default:
+	var exe string
+	if !canBeNode || insideCheckout() {
+		if exe, err = d.build(ctx); err != nil {
+			return nil, err
+		}
+	} else {
 		if exe, err = os.Executable(); err != nil {
 			return nil, err
 		}
@@ -114,36 +110,15 @@ func (d *Driver) closeBuilt() error {
 	return d.built.Close()
 }
 
-// build compiles cmd/slotnode in the module of the working directory and returns its path. The binary is cached between runs, so that go
-// finds it up to date. Each run executes its own hard link, which a later build does not affect.
+// build compiles cmd/slotnode in the module of the working directory and returns its path.
+// Each run executes its own hard link, which a later build does not affect.
 func (d *Driver) build(ctx context.Context) (exe string, err error) {
-	const pkg = "github.com/slotdiff/slotdiff/cmd/slotnode"
-	if _, err := exec.LookPath("go"); err != nil {
-		return "", errors.New("cannot build cmd/slotnode: the go command is not on the PATH, and this program cannot run as a node")
-	}
 	if d.built, _, err = rundir.OpenOnDisk(); err != nil {
 		return "", err
 	}
-	cache, err := os.UserCacheDir()
+	kept, err := compile(ctx, "slotnode", runenv.Of(ctx).Counters != nil)
 	if err != nil {
 		return "", err
-	}
-	here, err := os.Getwd()
-	if err != nil {
-		return "", err
-	}
-	// The name is per checkout, so that another checkout's build cannot replace the file before it is linked.
-	kept := filepath.Join(cache, "slotdiff", "bin", fmt.Sprintf("slotnode-%08x", crc32.ChecksumIEEE([]byte(here))))
-	args := []string{"build"}
-	if runenv.Of(ctx).Counters != nil {
-		args, kept = append(args, "-cover"), kept+"-cover"
-	}
-	if err := fileutil.MakeCache(filepath.Dir(kept)); err != nil {
-		return "", err
-	}
-	out, err := exec.CommandContext(ctx, "go", append(args, "-o", kept, pkg)...).CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("go build %s: %w\n%s", pkg, err, strings.TrimSpace(string(out)))
 	}
 	exe = filepath.Join(d.built.Path(), "slotnode")
 	if os.Link(kept, exe) != nil {

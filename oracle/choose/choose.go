@@ -1,7 +1,8 @@
 // Package choose (not meant for import) opens the driver that an --oracle or --target value selects, and explains what was chosen and why the
 // alternatives were not.
 //
-// Only "auto" and PRODUCT@VERSION fall back to another kind of server.
+// Only "auto", "live" and PRODUCT@VERSION fall back to another kind of server. Another release or the recording stands in only on a person's
+// machine, because in CI nobody would read the warning.
 package choose
 
 import (
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/ci"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -33,7 +35,8 @@ func (c *Choice) Recorded() bool { return c.Driver == nil }
 
 // Substitute reports whether another patch release runs in place of the recorded one, although the spec names no server.
 func (c *Choice) Substitute() bool {
-	unnamed := c.Spec.Kind == oracle.SpecAuto || c.Spec.Kind == oracle.SpecProcess && c.Spec.Path == ""
+	isChosen := c.Spec.Kind == oracle.SpecAuto || c.Spec.Kind == oracle.SpecLive
+	unnamed := isChosen || c.Spec.Kind == oracle.SpecProcess && c.Spec.Path == ""
 	return unnamed && !c.Recorded() && !c.Identity.SameRelease(oracle.RecordedRelease())
 }
 
@@ -41,8 +44,8 @@ func (c *Choice) Substitute() bool {
 // Choice.Driver.
 func Open(ctx context.Context, spec oracle.Spec, progress func(string)) (*Choice, error) {
 	c := &Choice{Spec: spec}
-	if spec.Kind == oracle.SpecAuto {
-		return c, c.auto(ctx, progress)
+	if spec.Kind == oracle.SpecAuto || spec.Kind == oracle.SpecLive {
+		return c, c.firstAvailable(ctx, progress)
 	}
 	if spec.Kind == oracle.SpecRecorded {
 		c.record("as requested")
@@ -56,11 +59,27 @@ func Open(ctx context.Context, spec oracle.Spec, progress func(string)) (*Choice
 		return nil, fmt.Errorf("%s: %w", spec, err)
 	}
 	c.take(d, "requested as "+spec.String())
-	return c, nil
+	return c, c.refuseSubstitute()
 }
 
-// auto picks the first that is available: a container, a process, or the recorded answers.
-func (c *Choice) auto(ctx context.Context, progress func(string)) error {
+// allowsStandIn reports whether another release or the recording may replace the Redis that the spec means.
+func (c *Choice) allowsStandIn() bool { return c.Spec.Kind != oracle.SpecLive && !ci.InJob() }
+
+// howToNameRecording ends the error for a Redis that cannot be had.
+const howToNameRecording = "to compare with the recorded answers instead, pass --oracle recorded"
+
+// refuseSubstitute closes the driver and returns an error if it runs a substitute that is not allowed.
+func (c *Choice) refuseSubstitute() error {
+	if !c.Substitute() || c.allowsStandIn() {
+		return nil
+	}
+	err := fmt.Errorf("Redis %[1]s cannot be had, only %[2]s; `slotdiff oracle get redis@%[1]s` says why. To use that release, pass --oracle redis@%[2]s; %[3]s", //nolint:staticcheck // it begins with a name
+		oracle.RecordedVersion, c.Identity.Version, howToNameRecording)
+	return errors.Join(err, c.Driver.Close())
+}
+
+// firstAvailable picks a container, a process, or the recorded answers if they may stand in.
+func (c *Choice) firstAvailable(ctx context.Context, progress func(string)) error {
 	var not []string
 	kinds := []oracle.SpecKind{oracle.SpecContainer, oracle.SpecProcess}
 	if transport.In(ctx) != nil {
@@ -69,14 +88,17 @@ func (c *Choice) auto(ctx context.Context, progress func(string)) error {
 	for _, kind := range kinds {
 		d, err := open(ctx, oracle.Spec{Kind: kind}, progress)
 		if err == nil {
-			c.take(d, fmt.Sprintf("the first available of %s, %s and recording", kinds[0], kinds[1]))
+			c.take(d, fmt.Sprintf("the first available of %s and %s", kinds[0], kinds[1]))
 			c.Why = append(c.Why, not...)
-			return nil
+			return c.refuseSubstitute()
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		not = append(not, fmt.Sprintf("no %s: %s", kind, oneLine(err)))
+	}
+	if !c.allowsStandIn() {
+		return fmt.Errorf("no Redis %s can run here; %s\n  %s", oracle.RecordedVersion, howToNameRecording, strings.Join(not, "\n  "))
 	}
 	c.record("no server is available")
 	c.Why = append(c.Why, not...)
@@ -188,7 +210,7 @@ func firstSource[T any](ctx context.Context, spec oracle.Spec, try func(oracle.S
 // Get downloads whatever spec needs, and returns a description of what is now available.
 func Get(ctx context.Context, spec oracle.Spec, progress func(string)) (string, error) {
 	switch spec.Kind {
-	case oracle.SpecAuto:
+	case oracle.SpecAuto, oracle.SpecLive:
 		s, err := Get(ctx, oracle.Spec{Kind: oracle.SpecContainer}, progress)
 		if err == nil {
 			return s, nil
@@ -213,5 +235,5 @@ func Get(ctx context.Context, spec oracle.Spec, progress func(string)) (string, 
 		}
 		return fmt.Sprintf("%s %s, %s\n%s", srv.Product, srv.Version, srv.Source, strings.Join(srv.Argv, " ")), nil
 	}
-	return "", fmt.Errorf("%s: nothing to download; want auto, container[:IMAGE], process, PRODUCT@VERSION or debian:PRODUCT[@VERSION]", spec)
+	return "", fmt.Errorf("%s: nothing to download; want auto, live, container[:IMAGE], process, PRODUCT@VERSION or debian:PRODUCT[@VERSION]", spec)
 }

@@ -61,6 +61,20 @@ func TestAutoOnABareMachine(t *testing.T) {
 	}
 }
 
+// Nobody reads a warning in CI, and just gate must not pass without Redis.
+func TestNoStandInForLiveOrInCI(t *testing.T) {
+	setuptest.BareMachine(t)
+	for name, ci := range map[string]string{"live": "", "auto": "true"} {
+		t.Setenv("CI", ci)
+		if _, err := choose.Open(t.Context(), spec(t, name), nil); err == nil || !strings.Contains(err.Error(), "--oracle recorded") {
+			t.Errorf("%s with CI=%s: %v", name, ci, err)
+		}
+		if c, err := choose.Open(t.Context(), spec(t, "recorded"), nil); err != nil || !c.Recorded() {
+			t.Errorf("the named recording with CI=%s: %v", ci, err)
+		}
+	}
+}
+
 func TestNamed(t *testing.T) {
 	oracletest.Release(t, "redis", "8.6")
 	bin := oracletest.Binary(t)

@@ -79,8 +79,6 @@ type Bug struct {
 	Row string
 	// OfTable is set if the reproducer comes from that row of the table.
 	OfTable bool
-	// MayWait is set if the next campaign can reduce a long reproducer before it announces the bug. It is not stored.
-	MayWait bool
 	Reproducer
 }
 
@@ -116,13 +114,6 @@ func (r *Reproducer) hasInput() bool { return r.Kind != "" }
 
 // IsSmall reports whether a reproducer has little more than its trigger.
 func (r *Reproducer) IsSmall() bool { return r.Reduced || r.Steps <= subject.FewSteps }
-
-// AwaitsReduction reports whether a bug that this campaign has found is left for the next one to reduce and announce. A crash, a hang and
-// a sanitizer's report never wait.
-func (b *Bug) AwaitsReduction() bool {
-	isUrgent := b.Signature.OfProcess() || b.Signature.Halts()
-	return b.MayWait && b.Status == New && !b.IsSmall() && !isUrgent
-}
 
 // keptApart is what people write after "duplicate of:" so that no campaign joins a bug with another.
 const keptApart = "none"

@@ -248,7 +248,7 @@ func (c *Collection) Reported() error {
 	defer c.mu.Unlock()
 	c.writeIndex()
 	for _, e := range c.entries {
-		if e.Status.Fails() && !e.AwaitsReduction() {
+		if e.Status.Fails() {
 			c.update(e, func(b *Bug) { b.Status = Open })
 		}
 	}

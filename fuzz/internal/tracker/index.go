@@ -24,13 +24,10 @@ const IndexFile = ".github/README.md"
 // indexMark begins an index. A file without it is the user's.
 const indexMark = "<!-- slotdiff rewrites this file for as long as it begins with this line. -->\n"
 
-// unreduced is the section of the bugs that the next campaign announces.
-const unreduced Status = "unreduced"
-
 var sections = []struct {
 	status  Status
 	heading string
-}{{New, "New"}, {Back, "Back"}, {unreduced, "Not reduced yet"}, {Fixed, "Fixed"}, {Open, "Open"}, {Intended, "Intended"}}
+}{{New, "New"}, {Back, "Back"}, {Fixed, "Fixed"}, {Open, "Open"}, {Intended, "Intended"}}
 
 func (c *Collection) writeIndex() {
 	if c.dir == "" {
@@ -83,8 +80,6 @@ func (c *Collection) index() []byte {
 func (c *Collection) section(e *entry) Status {
 	isNewInTarget := !e.wasStored() && e.Inherited != Yes
 	switch merged := c.build == ""; {
-	case e.AwaitsReduction():
-		return unreduced
 	case merged && e.Status == Open && e.was == Fixed:
 		return Back
 	case merged && e.Status == Open && isNewInTarget:

@@ -21,8 +21,6 @@ type News struct {
 	Undecided int `json:"not_replayed,omitempty"`
 	// Joined has a line for each reproducer that has become a variant or a duplicate of another bug.
 	Joined []string `json:"joined,omitempty"`
-	// Unreduced counts the new bugs that the next campaign is going to reduce and announce. They are not among Bugs.
-	Unreduced int `json:"not_reduced,omitempty"`
 	// Intended counts the bugs with that status.
 	Intended int `json:"intended,omitempty"`
 	// Unreadable counts the files that cannot be read, and Problems has a line for each unless it is withheld.
@@ -48,10 +46,6 @@ func (c *Collection) News() *News {
 	for _, e := range c.listed() {
 		if e.Status == Intended {
 			n.Intended++
-			continue
-		}
-		if e.AwaitsReduction() {
-			n.Unreduced++
 			continue
 		}
 		p := e.Described()
@@ -129,7 +123,7 @@ func (c *Collection) loadSalt() (err error) {
 
 // HasUnlisted reports whether a result may name bugs, or their triggers, that are not among Bugs. n may be nil.
 func (n *News) HasUnlisted() bool {
-	return n != nil && (len(n.Joined)+len(n.Problems) > 0 || n.Intended+n.Unreduced > 0)
+	return n != nil && (len(n.Joined)+len(n.Problems) > 0 || n.Intended > 0)
 }
 
 // Public returns a copy of the news in which bugs that are not public are only counted. n may be nil.
@@ -137,7 +131,7 @@ func (n *News) Public(isPublic func(id string) bool) *News {
 	if n == nil {
 		return nil
 	}
-	out := &News{Bugs: slices.Clone(n.Bugs), Undecided: n.Undecided, Unreduced: n.Unreduced, Unreadable: n.Unreadable, Index: n.Index}
+	out := &News{Bugs: slices.Clone(n.Bugs), Undecided: n.Undecided, Unreadable: n.Unreadable, Index: n.Index}
 	for i, p := range out.Bugs {
 		if !isPublic(p.ID) {
 			out.Bugs[i] = &bugpage.Page{ID: aliasOf(p), Status: p.Status}
@@ -152,7 +146,7 @@ func (n *News) With(other *News) *News {
 		return cmp.Or(n, other)
 	}
 	out := &News{Bugs: slices.Clone(n.Bugs), Undecided: min(n.Undecided, other.Undecided), Intended: max(n.Intended, other.Intended)}
-	out.Unreadable, out.Unreduced, out.Index = max(n.Unreadable, other.Unreadable), n.Unreduced+other.Unreduced, n.Index
+	out.Unreadable, out.Index = max(n.Unreadable, other.Unreadable), n.Index
 	out.Joined = slices.Compact(slices.Sorted(slices.Values(slices.Concat(n.Joined, other.Joined))))
 	out.Problems = slices.Compact(slices.Sorted(slices.Values(slices.Concat(n.Problems, other.Problems))))
 	for _, p := range other.Bugs {

@@ -70,7 +70,7 @@ type wrongData struct{ replayer }
 
 func wrongAfter(steps ...string) *Bug {
 	b := crashOn(steps...)
-	b.Signature, b.MayWait = "invariant replicas differ", true
+	b.Signature = "invariant replicas differ"
 	return b
 }
 
@@ -88,32 +88,21 @@ func (x wrongData) Shrink(ctx context.Context, b *Bug) *Bug {
 	return failures[0]
 }
 
-func TestLongBugIsAnnouncedOnItsSecondNightUnlessItIsADuplicate(t *testing.T) {
-	for guilty, want := range map[string]struct {
-		headline string
-		folders  int
-	}{"TTL": {"1 new, 0 fixed, 1 open", 2}, "GET": {"0 new, 0 fixed, 1 open", 1}} {
+func TestLongBugIsAnnouncedAtOnceAndReducedLater(t *testing.T) {
+	for guilty, want := range map[string]string{"TTL": "0 new, 0 fixed, 2 open", "GET": "0 new, 0 fixed, 1 open"} {
 		dir, long := t.TempDir(), wrongAfter(append(strings.Fields(strings.Repeat("PING ", 20)), guilty)...)
 		long.Trigger = nil
-		if got := campaign(t, dir, "1", replayer{}, long, wrongAfter("GET")); got != "1 new, 0 fixed, 0 open" {
+		if got := campaign(t, dir, "1", replayer{}, long, wrongAfter("GET")); got != "2 new, 0 fixed, 0 open" {
 			t.Errorf("the first night: %s", got)
 		}
 		c, target := load(t, dir, "2"), wrongData{replayer{"GET", "TTL"}}
 		c.Review(t.Context(), target)
 		c.Reduce(t.Context(), target, time.Hour)
-		if got := c.News().Headline(); got != want.headline || len(Folders(dir)) != want.folders || c.Reported() != nil {
+		if got := c.News().Headline(); got != want || len(Folders(dir)) != 2 || c.Reported() != nil {
 			t.Errorf("%s is guilty: %s in %v", guilty, got, Folders(dir))
 		}
 		if kept := load(t, dir, "3").Unfixed(Trace); len(kept) != 2 {
 			t.Errorf("%s is guilty: %d reproducers are left", guilty, len(kept))
 		}
-	}
-}
-
-func TestLongCrashIsAnnouncedAtOnce(t *testing.T) {
-	long := crashOn(append(strings.Fields(strings.Repeat("PING ", 20)), "GET")...)
-	long.MayWait = true
-	if got := campaign(t, t.TempDir(), "1", replayer{}, long); got != "1 new, 0 fixed, 0 open" {
-		t.Error(got)
 	}
 }

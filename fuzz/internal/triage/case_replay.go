@@ -122,7 +122,7 @@ func (t *Triage) bugOf(f *finding) *tracker.Bug {
 	reduced := cataloged || f.report.Tries > 0 && !f.report.OutOfTime
 	b := t.bugOfFailure(in.failure(), subject.Proof{Hits: f.tally.Hits, Runs: f.tally.Runs, Reduced: reduced})
 	b.Seed, b.Row, b.Trigger = c.runSeed(), c.Inherited(), in.Trigger()
-	b.OfTable, b.MayWait = c.isCaseOfItsRow(), t.mayWaitForReduction()
+	b.OfTable = c.isCaseOfItsRow()
 	t.addCommand(b) // rebuild the replay command, now that the seed is set
 	return b
 }

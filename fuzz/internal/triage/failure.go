@@ -119,7 +119,7 @@ func (j traceRules) file(ctx context.Context, p proof) *Group {
 	if tracked {
 		j.generalize(ctx, &p, bug)
 		filed := j.bugs.File(bug)
-		bug.ID, bug.Status, bug.Row, bug.MayWait = filed.ID, filed.Status, filed.Row, filed.AwaitsReduction()
+		bug.ID, bug.Status, bug.Row = filed.ID, filed.Status, filed.Row
 	}
 	if p.isSmall() && j.isBug(&p) {
 		j.format.Avoid.Hit(f.Input.Avoidable(f.Signature)...)
@@ -230,7 +230,6 @@ func (j *job) asBug(p *proof) *tracker.Bug {
 	b := j.bugOfFailure(p.failure, p.forEngine())
 	b.Fuzzer, b.Cause, b.Status = j.opts.Fuzzer, p.cause().Key(), tracker.New
 	b.Row, b.OfTable, b.ReducedFrom = p.row, p.ofTable, p.reducedFrom
-	b.MayWait = j.mayWaitForReduction() && !j.format.Given
 	if p.excused() || p.listed != nil {
 		b.Status = tracker.Open
 	}

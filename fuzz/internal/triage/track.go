@@ -81,11 +81,7 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 			found.Inherited = tracker.AnswerOf(g.Ruling.IsInherited())
 		}
 		filed := t.opts.Bugs.File(t.withTrigger(found))
-		found.ID, found.Status, found.MayWait = filed.ID, filed.Status, filed.AwaitsReduction()
-	}
-	if counts && found.AwaitsReduction() {
-		g.Rule(outcome.Unreduced)
-		counts = false
+		found.ID, found.Status = filed.ID, filed.Status
 	}
 	isOpen := tracker.IsFiled(found) && !found.Status.Fails()
 	if isOpen && (counts || g.Outcome() == outcome.VirtualOnly) || t.isUnprovenHit(g, found) {
@@ -100,12 +96,6 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 	found.Last = t.opts.Build
 	g.Inherited, g.Page = cmp.Or(g.Inherited, found.Row), *found.Described()
 	return found.Files()
-}
-
-// mayWaitForReduction reports whether a new bug with a long reproducer may be left for the next campaign to reduce and announce. That needs --bugs. It
-// is never so between two builds, because a regression must fail the change that brings it.
-func (t *Triage) mayWaitForReduction() bool {
-	return t.bugs.IsStored() && t.reference != refkind.OtherBuild
 }
 
 // isFirstInherited reports whether a group is a failure of the server's process, other than a hang, that the reference has too, and that the campaign

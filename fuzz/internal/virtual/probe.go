@@ -89,8 +89,6 @@ type Pair struct {
 	// Reference is nil if the campaign has no live reference.
 	Target, Reference *Build
 	Kind              refkind.Kind
-	// Required is set if the target is to blame when it cannot run in virtual time although another build of it can.
-	Required bool
 }
 
 // Probed is the result of [Pair.Probe].
@@ -192,7 +190,7 @@ func (p Pair) deservesRound(ctx context.Context, target, reference error) bool {
 	return ctx.Err() == nil && (stops(target) || errors.Is(target, ErrStalled) || p.blames(ctx, target, reference))
 }
 
-// blames reports whether the result of the probe counts against the target. It does if only the target crashes or hangs. With p.Required, it also
+// blames reports whether the result of the probe counts against the target. It does if only the target crashes or hangs. It also
 // does if the target should be able to run in virtual time, and cannot although the other of two builds can.
 func (p Pair) blames(ctx context.Context, target, reference error) bool {
 	switch {
@@ -201,7 +199,7 @@ func (p Pair) blames(ctx context.Context, target, reference error) bool {
 	case p.Kind != refkind.OtherBuild || reference != nil:
 		return isFatal(target) && !stops(reference)
 	}
-	return isFatal(target) || p.Required && p.Target.shouldTakeTurns(ctx, target)
+	return isFatal(target) || p.Target.shouldTakeTurns(ctx, target)
 }
 
 // shouldTakeTurns reports whether a server has Redis's event loop, and is run in a way that allows virtual time. err is the error of the server's

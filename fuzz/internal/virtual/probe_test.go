@@ -52,7 +52,7 @@ func TestWhoIsBlamedForTheProbe(t *testing.T) {
 			}
 			return b
 		}
-		got := Pair{Target: build(row.target), Reference: build(row.reference), Kind: refkind.OfLive(row.twoBuilds), Required: true}.Probe(t.Context())
+		got := Pair{Target: build(row.target), Reference: build(row.reference), Kind: refkind.OfLive(row.twoBuilds)}.Probe(t.Context())
 		if (got.Why() == nil) != row.takesTurns || (got.Library != "") != row.takesTurns || got.Blamed != row.blamed || kept != row.kept {
 			t.Errorf("%s: %+v; passed on to triage: %t", name, got, kept)
 		}

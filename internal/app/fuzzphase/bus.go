@@ -11,7 +11,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 	"github.com/slotdiff/slotdiff/internal/harness/portion"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -27,7 +26,7 @@ const (
 	lanesPerCPU = 2
 )
 
-var busFuzzer = fuzzer{name: "bus", results: overview.BusResults, check: checks.Packets, slowEpisode: 10 * time.Second, open: openBus}
+var busFuzzer = fuzzer{name: "bus", results: overview.BusResults, slowEpisode: 10 * time.Second, open: openBus}
 
 func openBus(ctx, limited context.Context, p *phase, opts *campaign.Options) (_ series, err error) {
 	s := p.Suite

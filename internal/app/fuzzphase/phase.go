@@ -144,12 +144,12 @@ type phase struct {
 
 func begin(ctx context.Context, plan Plan, o Options) *phase {
 	p := &phase{Plan: plan, Options: o, began: time.Now()}
-	if p.episodes = plan.Planned(o.Suite); p.episodes != nil {
+	if p.episodes = plan.Planned(); p.episodes != nil {
 		for n := p.First(); n < p.end(); n++ {
 			p.Cases.Entries.Open(p.entryOf(n))
 		}
 	}
-	if p.isWanted() && !p.followsCases() {
+	if p.Searches() && !p.followsCases() {
 		p.start(ctx)
 	}
 	return p
@@ -174,8 +174,6 @@ func (p *phase) forgoEpisodes(reason outcome.Outcome) {
 	}
 	p.episodes = nil
 }
-
-func (p *phase) isWanted() bool { return p.Runs(p.Suite) }
 
 // followsCases reports whether the search waits for the cases, instead of beginning together with them.
 func (p *phase) followsCases() bool { return p.isHurried() || p.excludesCases() }
@@ -221,14 +219,14 @@ func (p *phase) start(ctx context.Context) {
 }
 
 func (p *phase) startBesideLastCases(ctx context.Context) {
-	if p.searched == nil && p.isWanted() && !p.excludesCases() {
+	if p.searched == nil && p.Searches() && !p.excludesCases() {
 		p.start(ctx)
 	}
 }
 
 // startAfter starts a search that follows the cases, unless it has started or the run ends with the cases.
 func (p *phase) startAfter(ctx context.Context, cases gate.Outcome) {
-	if p.searched == nil && p.isWanted() && p.goesOnAfter(cases) {
+	if p.searched == nil && p.Searches() && p.goesOnAfter(cases) {
 		p.start(ctx)
 	}
 }

@@ -11,8 +11,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
@@ -23,9 +21,6 @@ const leastSearch = 2 * time.Minute
 type fuzzer struct {
 	// name is the word after "slotdiff fuzz". results is the prefix of the names of the fuzzer's results.
 	name, results string
-	// check identifies this fuzzer among the checks that newer releases of slotdiff have added. A baseline that was written before the check
-	// existed turns the fuzzer off by default.
-	check checks.Set
 	// slowEpisode estimates the time per episode for a server that hangs in most episodes. Redis needs a fraction of that time, even on a busy
 	// machine.
 	slowEpisode time.Duration
@@ -65,8 +60,6 @@ type Plan struct {
 	Episodes uint64
 	Duration time.Duration
 	Shard    campaign.Shard
-	// Asked is set if the user has chosen Episodes or Duration.
-	Asked bool
 	// AllCases is set if the run, with its other shards, has all cases.
 	AllCases bool
 	// isRest is set if the run continues an earlier run. resume is then the first episode that the earlier run did not finish.
@@ -95,20 +88,15 @@ func (p Plan) Share() uint64 { return p.end() - p.First() }
 // Searches reports whether this run has any episodes to do, by number or by duration.
 func (p Plan) Searches() bool { return p.Share() > 0 || p.Duration > 0 }
 
-// Runs reports whether the search takes place. A baseline that predates the fuzzer turns the search off, unless the user has asked for the search.
-func (p Plan) Runs(s *gate.Suite) bool {
-	return p.Searches() && (p.Asked || !s.Baseline.Predates().Has(p.check))
-}
-
 // Planned returns the range of episodes that the run is going to do, with none done yet. It returns nil if the search is off, or runs for a
 // duration instead of a number of episodes.
-func (p Plan) Planned(s *gate.Suite) *overview.Episodes {
+func (p Plan) Planned() *overview.Episodes {
 	finishedEarlier := p.resume > 0 && p.resume == p.end() // keep the range, so that a run that continues this one sees it finished
-	if !finishedEarlier && (!p.Runs(s) || p.Duration > 0) {
+	if !finishedEarlier && (!p.Searches() || p.Duration > 0) {
 		return nil
 	}
 	episodes := &overview.Episodes{First: p.First(), Next: p.First(), End: p.end()}
-	if p.check != checks.Swarm {
+	if p.results != overview.SwarmResults {
 		episodes.Fuzzer = p.name
 	}
 	return episodes

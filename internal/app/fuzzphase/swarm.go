@@ -14,7 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
@@ -29,7 +28,7 @@ const (
 	loneTracesPerCPU = 6
 )
 
-var swarmFuzzer = fuzzer{name: "swarm", results: overview.SwarmResults, check: checks.Swarm, slowEpisode: 2 * time.Second, open: openSwarm}
+var swarmFuzzer = fuzzer{name: "swarm", results: overview.SwarmResults, slowEpisode: 2 * time.Second, open: openSwarm}
 
 func swarmEnv(p *phase) campaign.Env {
 	s := p.Suite

@@ -30,7 +30,6 @@ func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir strin
 	files := slices.DeleteFunc(scenario.Files(cases), func(c *scenario.Case) bool {
 		return c.Header.Reference != "" || c.Header.OwnAnswers // these cases are always compared with their own expected blocks
 	})
-	files = j.withOldSetUps(set, files)
 	err = j.record(ctx, set, files)
 	if err == nil {
 		err = j.verify(ctx, set, files)
@@ -45,17 +44,6 @@ func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir strin
 	}
 	j.reportAnswers(set, files)
 	return nil
-}
-
-// withOldSetUps adds a second copy of each case with "conf: native", without that header, if the set already has answers for such a copy. Both forms of
-// the case are then recorded again, so that all answers in the set come from the same server.
-func (j *Job) withOldSetUps(set *witness.Set, files []*scenario.Case) []*scenario.Case {
-	for _, c := range files {
-		if c.Header.NativeConf && !j.KeepOldSetUps && set.Has(c.AsWritten()) {
-			files = append(files, c.AsWritten())
-		}
-	}
-	return files
 }
 
 // record runs the cases on two instances of the server. If they disagree in a sheet's row that was added from the server's own command table, the sheet is

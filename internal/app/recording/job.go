@@ -27,9 +27,6 @@ type Job struct {
 	Parallel int
 	// DryRun changes no file.
 	DryRun bool
-	// KeepOldSetUps stops SaveAnswers from recording again the answers that a case with "conf: native" has given without that header. The set keeps those
-	// answers as they are.
-	KeepOldSetUps bool
 	// Out receives the diffs and the totals.
 	Out io.Writer
 	// Warn receives warnings about the files. It must be safe for concurrent use.

@@ -48,7 +48,7 @@ func (r *Tests) Names() (names []string) {
 
 // Take adds the arguments that name tests to r, and returns the others, which are patterns of cases. The folder of a bug or a finding stands for its
 // reproducer, and a collection of bugs stands for the reproducers of its fixed bugs. Only the first shard keeps the tests.
-func (r *Tests) Take(args []string, shard campaign.Shard, named servers.Flags, out string) (patterns []string, _ error) {
+func (r *Tests) Take(ctx context.Context, args []string, shard campaign.Shard, named servers.Flags, out string) (patterns []string, _ error) {
 	for _, arg := range args {
 		files, err := r.filesOf(arg, out)
 		if err != nil {
@@ -75,7 +75,7 @@ func (r *Tests) Take(args []string, shard campaign.Shard, named servers.Flags, o
 	}
 	needsServers := func(s *replay.Saved) bool { return s.Fuzzer != "schedule" }
 	if patterns == nil && r.list != nil && !slices.ContainsFunc(r.list, needsServers) {
-		return nil, named.RefuseForSimulator(r.list[0].File)
+		return nil, named.PrepareSimulator(ctx, r.list[0].File)
 	}
 	return patterns, nil
 }

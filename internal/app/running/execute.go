@@ -23,7 +23,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -91,7 +90,7 @@ func execute(ctx context.Context, r *opened) *executed {
 
 	e.problems, e.unwritten = errors.Join(errs[:]...), log.finish(slices.Concat(e.stray.parts, e.fuzzers.Parts, e.tests))
 	for _, res := range e.accepting {
-		markPrivate(r.suite, res)
+		r.suite.MarkPrivate(res)
 	}
 	return e
 }
@@ -106,7 +105,7 @@ func (r *opened) caseSettings(out report.Printer, finished func(*verdict.Result)
 		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out, isQuiet), Finished: finished,
 		Counting: func(cases int) { counters.Store(int64(cases)) },
 	}
-	if r.suite.ReferenceKind() == refkind.OtherBuild && !r.suite.Baseline.Predates().Has(checks.WrongInputs) {
+	if r.suite.ReferenceKind() == refkind.OtherBuild {
 		settings.Extend = vocabulary.ExtendForTwoBuilds
 	}
 	return settings, report.Doing(out, func() string { return countersStatus(counters.Load()) })

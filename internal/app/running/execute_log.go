@@ -7,10 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // resultLog adds results to the run directory and to the report, one at a time.
@@ -40,7 +37,7 @@ func (l *resultLog) finished(res *verdict.Result) {
 }
 
 func (l *resultLog) add(res *verdict.Result) {
-	markPrivate(l.run.suite, res)
+	l.run.suite.MarkPrivate(res)
 	entry, err := l.run.dir.Add(res)
 	if err != nil && l.err == nil {
 		l.err = err
@@ -67,14 +64,4 @@ func (l *resultLog) finish(others []swarm.Part) error {
 		l.err = cmp.Or(l.err, err)
 	}
 	return l.err
-}
-
-// markPrivate notes which failures of a result may be in a released build, and so must stay out of public output. Without a live reference that could
-// be any failure, so none is marked unless the user has asked to omit them.
-func markPrivate(suite *gate.Suite, res *verdict.Result) {
-	if !suite.ReferenceKind().IsLive() && !evidence.OmitsShipped() {
-		res.Private = nil
-		return
-	}
-	res.Private = append(res.Private, judge.Private(register.Of(suite.Oracle, suite.Target), res, suite.ReferenceKind())...)
 }

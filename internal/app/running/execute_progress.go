@@ -22,7 +22,7 @@ func (r *opened) printHead(ctx context.Context) report.Printer {
 	if s.Target.Identity().FindsLeaks {
 		out.Note("the target is a sanitizer build: its servers are ended cleanly, and their leaks count")
 	}
-	if r.allCases && !r.episodes.Bus.Runs(s) {
+	if r.allCases && !r.episodes.Bus.Searches() {
 		out.Note(unsafeNote())
 	}
 	for _, line := range doctor.Problems(s.Probed) {

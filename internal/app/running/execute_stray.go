@@ -24,7 +24,7 @@ type strayFailures struct {
 	parts []swarm.Part
 	// accepted is set if the baseline accepts one of the failures.
 	accepted bool
-	// skipped has a sentence for the report if one of the failures does not count, because the user has left out its input.
+	// skipped has a sentence for the report if one of the failures does not count, because a baseline skips it.
 	skipped []string
 }
 
@@ -58,8 +58,8 @@ func (r *opened) judgeStrayFailures(ctx context.Context, cases gate.Outcome, too
 	stray.accepted = slices.ContainsFunc(findings, func(g *triage.Group) bool { return g.Known != "" })
 	stray.parts, err = swarm.Findings(strayPrefix, &campaign.Summary{Seed: r.Seed, Findings: findings, Policy: r.Rules.Policy()}, began)
 	for _, p := range stray.parts {
-		markPrivate(r.suite, p.Result)
-		if why := r.suite.SkipStrayFailure(p.Result, p.Input == ""); why != "" {
+		r.suite.MarkPrivate(p.Result)
+		if why := r.suite.SkipStrayFailure(p.Result); why != "" {
 			stray.skipped = []string{"The target has failed outside the cases, which does not count: " + why + "."}
 		}
 	}

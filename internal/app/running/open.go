@@ -87,8 +87,8 @@ func open(ctx context.Context, o Options, s Selection) (_ context.Context, _ *op
 // plan returns what the supervising process needs in order to finish the run directory if slotdiff itself crashes.
 func (r *opened) plan() salvage.Plan {
 	p := salvage.Plan{
-		Dir: r.dir.Dir(), Args: r.Args, Shard: r.Shard, Selection: r.id, BaselineFormat: r.suite.Baseline.Format(),
-		Episodes: r.episodes.Swarm.Planned(r.suite), BusEpisodes: r.episodes.Bus.Planned(r.suite),
+		Dir: r.dir.Dir(), Args: r.Args, Shard: r.Shard, Selection: r.id,
+		Episodes: r.episodes.Swarm.Planned(), BusEpisodes: r.episodes.Bus.Planned(),
 	}
 	for _, mode := range r.suite.Modes() {
 		for _, c := range r.Cases {
@@ -156,7 +156,6 @@ func (r *opened) gateOptions() gate.Options {
 	if !r.everyProfile && !o.New {
 		o.ProbeFor = append([]*scenario.Case{}, r.Cases...) // never nil, because nil would mean that any case may run
 	}
-	o.Complete = r.everyProfile && r.Invalid == nil
 	return o
 }
 

@@ -96,7 +96,7 @@ func selectForRun(ctx context.Context, o Options, r Request) (s Selection, err e
 		}
 	}
 	s = Selection{Tests: r.Tests, episodes: r.Episodes, failed: r.Failed, unnamed: len(r.Args) == 0, partial: r.Failed != nil || len(r.Commands) > 0}
-	patterns, err := s.Tests.Take(r.Args, o.shard(), o.Servers, o.Output.Dir)
+	patterns, err := s.Tests.Take(ctx, r.Args, o.shard(), o.Servers, o.Output.Dir)
 	if err != nil {
 		return s, err
 	}

@@ -28,7 +28,6 @@ type Plan struct {
 	Cases []Case
 	// The remaining fields are copied to the fields of the same names in [evidence.Summary].
 	Shard, Selection      string
-	BaselineFormat        int
 	Episodes, BusEpisodes *overview.Episodes
 }
 
@@ -109,5 +108,5 @@ func (p *Plan) markRest(sum *evidence.Summary) {
 	for _, c := range left {
 		sum.NotRun, sum.NotRunSteps = append(sum.NotRun, c.Name), sum.NotRunSteps+c.Steps
 	}
-	sum.Interrupted, sum.BaselineFormat, sum.Causes = true, p.BaselineFormat, evidence.MergeCauses(sum.Causes)
+	sum.Interrupted, sum.Causes = true, evidence.MergeCauses(sum.Causes)
 }

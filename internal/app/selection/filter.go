@@ -58,7 +58,7 @@ func (f Filter) Live(ctx context.Context, suite *gate.Suite, shard campaign.Shar
 		return nil, nil
 	}
 	builds, lacks := [2]oracle.Driver{suite.Oracle, suite.Target}, suite.Probed.Lacks|suite.Probed.Reference.Lacks
-	sheets, err := vocabulary.Sheets(slowdown.With(ctx, suite.Slowdown()), builds, lacks, suite.Baseline.Predates())
+	sheets, err := vocabulary.Sheets(slowdown.With(ctx, suite.Slowdown()), builds, lacks)
 	if err != nil || sheets == nil && !slices.ContainsFunc(patterns, IsLive) {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func prepareIsolation(ctx context.Context, specs []oracle.Spec, progress func(st
 		switch spec.Kind {
 		case oracle.SpecAddr, oracle.SpecContainer:
 			return fmt.Errorf("%s runs outside slotdiff's network namespace; to run these cases, name a process: or cmd: server", spec)
-		case oracle.SpecAuto:
+		case oracle.SpecAuto, oracle.SpecLive:
 			spec.Kind = oracle.SpecProcess
 		case oracle.SpecRelease:
 			release, err := provision.Pin(provision.Want{Product: spec.Product, Version: spec.Version})

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
 // None is the --oracle of a campaign without a reference.
@@ -58,8 +59,9 @@ func (f Flags) NamesReference() bool {
 	return err != nil || spec.Kind != oracle.SpecAuto && spec.Kind != oracle.SpecRecorded && spec.Kind != oracle.SpecNone
 }
 
-// RefuseForSimulator returns an error if the user has named a server for a file that runs in the bundled node's simulator, which starts no server.
-func (f Flags) RefuseForSimulator(file string) error {
+// PrepareSimulator is for a file that runs in the bundled node's simulator, which starts no server. It returns an error if the user has named one.
+// Otherwise the checkout's slotdiff may take over; see [bundled.HandOver].
+func (f Flags) PrepareSimulator(ctx context.Context, file string) error {
 	var name string
 	switch {
 	case f.Target != sides.DefaultTarget:
@@ -67,7 +69,7 @@ func (f Flags) RefuseForSimulator(file string) error {
 	case f.NamesReference():
 		name = "--oracle"
 	default:
-		return nil
+		return bundled.HandOver(ctx)
 	}
 	return fmt.Errorf("%s runs in the simulator of the bundled node, and starts no server; remove %s", file, name)
 }

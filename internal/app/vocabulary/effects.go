@@ -17,9 +17,6 @@ import (
 //go:embed effects.txt
 var effectsText string
 
-// effectsFormat is the first version of the baseline format that knows the sheets of effects.txt.
-const effectsFormat = 5
-
 // effectVariants returns the sheets to generate from a template in effects.txt, as [variantsOf] does for other templates. ok is false if the template is
 // not in effects.txt.
 func effectVariants(family string, both [2]tables, lacks feature.Set) (out []variant, ok bool) {
@@ -27,7 +24,7 @@ func effectVariants(family string, both [2]tables, lacks feature.Set) (out []var
 	case "live_reports_defaults":
 		out = []variant{named("")}
 	case "live_used":
-		return []variant{{since: usedFormat}}, true
+		return []variant{{}}, true
 	case "live_meters":
 		out = []variant{named("")}
 		out[0].texts["meters"] = meters(both)
@@ -45,9 +42,6 @@ func effectVariants(family string, both [2]tables, lacks feature.Set) (out []var
 				out = append(out, v)
 			}
 		}
-	}
-	for i := range out {
-		out[i].since = effectsFormat
 	}
 	return out, out != nil
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -31,20 +30,18 @@ scenario: FR-P2C-007-E027
 class:    normal
 conf:     native
 probe:    end
-since:    4
 deadline: 3m
 `
 
 // Sheets returns the cases that send the commands and directives which either of two builds lists. The order of the builds does not matter. lacks has the
-// features that at least one build lacks, and predated has the checks that are newer than the baseline. There are no cases if slotdiff does not start both
-// builds itself, or if neither lists its commands.
-func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, predated checks.Set) (cases []*scenario.Case, err error) {
+// features that at least one build lacks. There are no cases if slotdiff does not start both builds itself, or if neither lists its commands.
+func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (cases []*scenario.Case, err error) {
 	both, ok := askBoth(ctx, builds)
 	if !ok {
 		return nil, nil
 	}
 	kinds := kindsOf(both)
-	for _, t := range matrix.Templates(sheetHeader, startOf(both, predated), sheetsText, effectsText, wrongText) {
+	for _, t := range matrix.Templates(sheetHeader, startOf(both), sheetsText, effectsText, wrongText) {
 		for _, v := range variantsOf(t, both, kinds, lacks) {
 			c, err := v.sheet(t, kinds)
 			if err != nil {
@@ -162,8 +159,6 @@ type variant struct {
 	this []*matrix.Row
 	// texts has the text that replaces each {{KEY}} in the template. A key that is missing is replaced with nothing.
 	texts map[string]string
-	// since is the first version of the baseline format that knows the sheet. It applies only if it is above the "since" in the case's header.
-	since int
 }
 
 var notInName = lazyre.New(`[^a-z0-9]+`)
@@ -277,6 +272,5 @@ func (v variant) sheet(t matrix.Template, kinds map[string][]*matrix.Row) (*scen
 	if err != nil {
 		return nil, err
 	}
-	c.Header.Since = max(c.Header.Since, v.since)
 	return c.Reparse() // parsing gives the generated rows their line numbers
 }

@@ -21,7 +21,7 @@ import (
 // sheetsOf returns the text of each sheet by its name without the prefix.
 func sheetsOf(t *testing.T, a, b oracle.Driver) map[string]string {
 	t.Helper()
-	cases, err := Sheets(t.Context(), [2]oracle.Driver{a, b}, 0, 0)
+	cases, err := Sheets(t.Context(), [2]oracle.Driver{a, b}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

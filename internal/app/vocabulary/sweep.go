@@ -8,27 +8,20 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/sweep"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // ForSweep returns the [Sheets] in the form that fuzz sweep picks from. The fixed mixtures of directive values (see [mixtures]) are left out, because the
-// sweep makes its own. The sheets always start with the steps of format 5, without the preloaded state of package used. That way a seed and a baseline of
-// the sweep mean the same in every baseline format before [wrongFormat].
-//
-// builds[0] is the reference, and predated has the checks that are newer than the baseline.
-func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, predated checks.Set) (m sweep.Matrix) {
+// sweep makes its own. The sheets start from start_sweep.txt. builds[0] is the reference.
+func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (m sweep.Matrix) {
 	both, ok := askBoth(ctx, builds)
 	if !ok {
 		return m
 	}
-	kinds, templates := kindsOf(both), []string{format5StartText, sheetsText}
-	if !predated.Has(checks.WrongInputs) {
-		templates = append(templates, wrongText)
-	}
-	for _, t := range matrix.Templates(sheetHeader, templates...) {
+	kinds := kindsOf(both)
+	for _, t := range matrix.Templates(sheetHeader, sweepStartText, sheetsText, wrongText) {
 		for _, v := range variantsOf(t, both, kinds, lacks) {
 			if !strings.HasPrefix(v.texts["name"], "mix_") {
 				m.Sheets = append(m.Sheets, func() (*scenario.Case, error) {

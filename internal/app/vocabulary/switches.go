@@ -92,7 +92,6 @@ func directiveVariants(both [2]tables, lacks feature.Set) (out []variant) {
 		for _, value := range a.others[min(mixtures, len(a.others)):] {
 			v := named(name + " " + value)
 			v.set(name, value, atStart)
-			v.since = effectsFormat
 			out = append(out, v)
 		}
 		family := name

@@ -19,9 +19,6 @@ import (
 //go:embed wrong.txt
 var wrongText string
 
-// wrongFormat is the first version of the baseline format that knows the sheets of wrong.txt.
-const wrongFormat = 9
-
 // addWrongKinds adds to kinds the sets of rows that the templates in wrong.txt refer to by name, such as "wrong-count" and "debug".
 func addWrongKinds(kinds map[string][]*matrix.Row, both [2]tables) {
 	_, kinds["wrong-count"] = countRows(both)
@@ -61,9 +58,6 @@ func wrongVariants(family string, both [2]tables, kinds map[string][]*matrix.Row
 		}
 	default:
 		return nil, false
-	}
-	for i := range out {
-		out[i].since = wrongFormat
 	}
 	return out, true
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -74,7 +73,7 @@ func heldRows(sheet *scenario.Case) (reasons []string) {
 func TestBundledNodeSurvivesEveryPayload(t *testing.T) {
 	t.Parallel()
 	node := oracletest.Bundled(t)
-	sheets, err := Sheets(t.Context(), [2]oracle.Driver{oracletest.Redis(t), node}, 0, 0)
+	sheets, err := Sheets(t.Context(), [2]oracle.Driver{oracletest.Redis(t), node}, 0)
 	if sheets = slices.DeleteFunc(sheets, func(c *scenario.Case) bool { return !matrix.HasUnsafe(c) }); len(sheets) != len(samples()) {
 		t.Fatalf("%d sheets for %d samples: %v", len(sheets), len(samples()), err)
 	}
@@ -116,9 +115,14 @@ func TestSweepHoldsBackFatalPayloads(t *testing.T) {
 	t.Parallel()
 	oracletest.Release(t, "redis", "8.6")
 	builds := [2]oracle.Driver{oracletest.Redis(t), oracletest.Redis(t)}
-	all, old := ForSweep(t.Context(), builds, 0, 0).Sheets, ForSweep(t.Context(), builds, 0, checks.WrongInputs).Sheets
+	all := ForSweep(t.Context(), builds, 0).Sheets
+	both, _ := askBoth(t.Context(), builds)
+	wrong := 0
+	for _, template := range matrix.Templates(sheetHeader, sweepStartText, wrongText) {
+		wrong += len(variantsOf(template, both, kindsOf(both), 0))
+	}
 	held := map[string]int{}
-	for _, draw := range all[len(old):] {
+	for _, draw := range all[len(all)-wrong:] {
 		sheet, err := draw()
 		if err != nil || matrix.HasUnsafe(sheet) {
 			t.Fatalf("a sheet has not been tried: %v", err)

@@ -7,13 +7,25 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/base/ci"
 )
 
 // ofTests are the prefixes of the variables that control the tests themselves.
 var ofTests = []string{"SLOTDIFF_TEST_", "SLOTDIFF_REQUIRE_", "SLOTDIFF_LONG"}
 
 // ofCI are the variables of CI systems that slotdiff reads.
-var ofCI = []string{"GITHUB_RUN_ID", "GITHUB_STEP_SUMMARY", "GITHUB_WORKSPACE", "CI_PIPELINE_ID"}
+var ofCI = append(ci.Variables(), "GITHUB_WORKSPACE")
+
+// slotdiff behaves differently in CI, and the tests must not. So they start without its variables, and set those that they are about. A test program
+// that is started as slotdiff or as a server has no flags of go test, and keeps what its test has set.
+func init() {
+	if slices.ContainsFunc(os.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.") }) {
+		for _, name := range ofCI {
+			_ = os.Unsetenv(name) // it cannot fail on Unix
+		}
+	}
+}
 
 // ClearSettings removes from the environment every variable by which a user or a CI system configures slotdiff, until the test ends.
 func ClearSettings(t testing.TB) {

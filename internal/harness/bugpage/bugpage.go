@@ -71,11 +71,19 @@ const (
 	maxWidth = 240
 )
 
+// ReductionNote says what becomes of steps that are [Page].Unreduced. Only a bug in a directory of bugs has a status.
+func (p *Page) ReductionNote() string {
+	if p.Status != "" {
+		return "still being reduced; the next campaign with --bugs continues"
+	}
+	return "not reduced; slotdiff reduce can continue"
+}
+
 // Parts returns the parts that are not empty, in order. They have no control characters.
 func (p *Page) Parts() (parts []Part) {
 	caveat := ""
 	if p.Unreduced {
-		caveat = "These steps are not reduced; slotdiff reduce can continue."
+		caveat = "These steps are " + p.ReductionNote() + "."
 	}
 	for _, part := range []Part{
 		{"Note", p.Note, ""},

@@ -15,7 +15,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -54,8 +53,6 @@ type Server struct {
 	Problems []string
 	// Slowdown is how many times longer than usual to wait for the server, going by the probe's own timings. It is at least 1.
 	Slowdown int
-	// Spared are the checks that the server's baseline predates. The probe leaves them to its caller.
-	Spared checks.Set
 	// Refusals are the lower-case phrases with which the server refuses unknown commands and subcommands.
 	Refusals []string
 

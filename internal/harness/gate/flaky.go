@@ -9,10 +9,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Decisive returns the result that decides whether a case passes. That is r itself, except for a flaky case under --fail-flaky, where it is the run
-// that went wrong.
+// Decisive returns the result that decides whether a case passes. That is r itself, except for a flaky case that gives a run another exit code than 0,
+// where it is the run that went wrong.
 func (g *Gate) Decisive(r *verdict.Result) *verdict.Result {
-	if g.opts.FailFlaky && r.Flaky() != "" {
+	if r.Flaky() != "" && r.Counts().ExitCode(g.opts.Policy()) != outcome.ExitOK {
 		return r.Again.First
 	}
 	return r

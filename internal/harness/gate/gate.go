@@ -28,8 +28,6 @@ type Options struct {
 	Baselines []string
 	// Update accepts new differences, so that they can be written to the last of Baselines.
 	Update bool
-	// Complete says that the run has every case, or that its shards together do. Update then also converts an old baseline to the latest format.
-	Complete bool
 	// Prune removes the entries from Baselines that the run shows to be no longer needed.
 	Prune bool
 	// Mode is runner.Strict, runner.Hardened or Both. Empty means strict.
@@ -78,9 +76,6 @@ func New(o Options) (*Gate, error) {
 	b, err := baseline.Load(o.Baselines, o.Update)
 	if err != nil {
 		return nil, err
-	}
-	if o.Complete {
-		b.Migrate()
 	}
 	if o.New {
 		b.OnlyNew()

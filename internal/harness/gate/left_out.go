@@ -2,12 +2,9 @@ package gate
 
 import (
 	"context"
-	"fmt"
 
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
@@ -16,7 +13,7 @@ import (
 // TestsTLS reports whether a run of all cases also runs the cases about TLS. It does between two builds, if the reference has TLS. If the reference
 // lacks TLS, the summary says so.
 func (s *Suite) TestsTLS(ctx context.Context) bool {
-	if s.ReferenceKind() != refkind.OtherBuild || s.Baseline.Predates().Has(checks.Inputs) {
+	if s.ReferenceKind() != refkind.OtherBuild {
 		return false
 	}
 	ctx = slowdown.With(ctx, s.Slowdown())
@@ -35,19 +32,13 @@ func (s *Suite) TestsTLS(ctx context.Context) bool {
 	return s.noTLS == ""
 }
 
-// SkipStrayFailure turns a failure outside any case into a skip if the user has left out its input. It returns the reason, or "" if the failure
-// counts. inProbe is set if the failure came in a probe. An unfinished server may be known to crash on a feature that its baseline or --without leaves
-// out, and the probe tries every feature regardless.
-func (s *Suite) SkipStrayFailure(res *verdict.Result, inProbe bool) (why string) {
+// SkipStrayFailure turns a failure outside any case into a skip if a baseline has a skip line for its name. It returns the reason, or "" if the
+// failure counts.
+func (s *Suite) SkipStrayFailure(res *verdict.Result) (why string) {
 	if res.Verdict == verdict.Known {
 		return ""
 	}
-	if narrowed := len(s.opts.Baselines) > 0 || s.opts.Without != 0; narrowed && s.ReferenceKind() != refkind.OtherBuild && inProbe {
-		why = "a probe ignores --baseline and --without"
-	} else {
-		why = s.Baseline.Skip(res.Case)
-	}
-	if why != "" {
+	if why = s.Baseline.Skip(res.Case); why != "" {
 		judge.Dismiss(res, why)
 		res.Steps = nil
 	}
@@ -55,24 +46,12 @@ func (s *Suite) SkipStrayFailure(res *verdict.Result, inProbe bool) (why string)
 }
 
 // leftOut has a sentence for each reason why the run has checked less than it could.
-func (s *Suite) leftOut(results []*verdict.Result) (out []string) {
-	if s.predated() != 0 || newCasesNote(results) != "" {
-		out = append(out, fmt.Sprintf("The baseline predates format %d, so newer checks are off; run all cases with --update-baseline.", known.LatestFormat))
+func (s *Suite) leftOut() (out []string) {
+	if s.Oracle != nil && s.Baseline.AllowsUnrecorded() {
+		out = append(out, "The state at the end of each case is not compared: a built-in baseline has no answer for it.")
 	}
 	if s.noTLS != "" {
 		out = append(out, "TLS is untested: "+s.noTLS+".")
 	}
 	return out
-}
-
-// predated returns the checks that this run leaves off because its baseline was written by an older release of slotdiff.
-func (s *Suite) predated() checks.Set {
-	off := s.Baseline.Predates() &^ checks.Debug
-	if s.Oracle == nil {
-		off &^= checks.Snapshots | checks.FuzzFacts
-	}
-	if s.ReferenceKind() != refkind.OtherBuild {
-		off &^= checks.OfTwoBuilds
-	}
-	return off
 }

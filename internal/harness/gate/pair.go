@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
@@ -26,9 +25,7 @@ func (s *Suite) probePair(ctx context.Context) (err error) {
 	if s.Probed, err = s.probeBuilds(ctx, s.Oracle, s.Target); err != nil || s.opts.Fuzzing {
 		return err
 	}
-	if !s.Baseline.Predates().Has(checks.Fields) {
-		s.Probed.Fields = new(noise.Fields)
-	}
+	s.Probed.Fields = new(noise.Fields)
 	s.probeCounts(slowdown.With(ctx, s.Probed.Slowdown))
 	s.Set, err = s.closestRecording(ctx)
 	return err
@@ -37,10 +34,6 @@ func (s *Suite) probePair(ctx context.Context) (err error) {
 // probeCounts reads the counters, such as those in INFO, of an idle node of each build, before any case. If counters cannot be compared in this
 // run, it notes why.
 func (s *Suite) probeCounts(ctx context.Context) {
-	if s.Baseline.Predates().Has(checks.Counts) {
-		s.Probed.NoCounts = outcome.OldBaseline
-		return
-	}
 	idle := counts.Builds{counts.Idle(ctx, s.Oracle), counts.Idle(ctx, s.Target)}
 	if idle[0] == nil || idle[1] == nil {
 		s.Probed.NoCounts = outcome.Unavailable

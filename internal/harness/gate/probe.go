@@ -35,12 +35,8 @@ func (g *Gate) probe(ctx context.Context, reference, target oracle.Driver) (*run
 		server.Lacks &^= theirs.Lacks & feature.Commands
 	}
 	server.Without(g.opts.Without, feature.Unwanted)
-	server.Spared = g.Baseline.Predates()
 	gating := len(g.opts.Baselines) > 0 && !g.opts.Update && g.opts.Without == 0
-	return &runner.Probed{
-		Server: *server, Hook: g.opts.TopologyHook, Accept: g.Baseline.AcceptCause,
-		TryAnyway: gating, SkipDebug: gating && g.Baseline.PredatesProbe(),
-	}, nil
+	return &runner.Probed{Server: *server, Hook: g.opts.TopologyHook, Accept: g.Baseline.AcceptCause, TryAnyway: gating}, nil
 }
 
 // ProbeError is the error of [Gate.Open] if both sides could be opened, but the probe of the target failed.

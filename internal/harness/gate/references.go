@@ -42,12 +42,9 @@ func (s *Suite) SpeaksValkey() bool {
 	return feature.DialectOf(s.reference()) == bus.Valkey || s.Probed != nil && s.Probed.Dialect == bus.Valkey
 }
 
-// beyondReference returns why a case must be skipped because the reference or the baseline cannot judge it, and the outcome of its steps. For example,
+// beyondReference returns why a case must be skipped because the reference cannot judge it, and the outcome of its steps. For example,
 // the case needs Valkey as the reference. why is "" if the case can run.
 func (s *Suite) beyondReference(c *scenario.Case) (why string, reason outcome.Outcome) {
-	if c.Header.Since > s.Baseline.Format() {
-		return "newer than the baseline", outcome.NewCase
-	}
 	if c.Header.OwnAnswers || c.Header.TargetOnly {
 		return "", ""
 	}

@@ -2,7 +2,6 @@ package gate_test
 
 import (
 	"context"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,11 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -62,21 +58,6 @@ func TestSetUpTriggersNoUnrelatedCrash(t *testing.T) {
 				t.Errorf("as written: %s (%s), want a crash of 8.0, and the same answers of 7.0", written.Verdict, written.Cause)
 			}
 		})
-	}
-}
-
-func TestOldBaselinesKeepTheirSetUp(t *testing.T) {
-	t.Parallel()
-	for format, native := range map[string]bool{"1": false, "2": false, "3": true} {
-		file := filepath.Join(t.TempDir(), "baseline.txt")
-		setuptest.Write(t, file, "format "+format+"\n")
-		g, err := gate.New(gate.Options{Baselines: []string{file}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if c := g.On(faketest.New(nil)).Lay(builtIn(t, usesShardChannels))[0]; c.Header.NativeConf != native {
-			t.Errorf("format %s: conf: native is %t, want %t", format, c.Header.NativeConf, native)
-		}
 	}
 }
 

@@ -70,4 +70,10 @@ func TestLaterRedisStandsIn(t *testing.T) {
 	if r := runOn(t, named, recorded, gate.Options{NoProbe: true}, cases[:1])[0]; r.Verdict != verdict.Fail {
 		t.Errorf("a release that the user names does not decide alone: %s (%s)", r.Verdict, r.Changed)
 	}
+	for _, row := range []struct{ spec, ci string }{{"live", ""}, {"auto", "true"}, {"process", "true"}} {
+		t.Setenv("CI", row.ci)
+		if _, err := g.Open(t.Context(), sides.Options{Oracle: row.spec, Target: recorded}); err == nil || !strings.Contains(err.Error(), "only 8.6.9") {
+			t.Errorf("%+v takes the substitute: %v", row, err)
+		}
+	}
 }

@@ -19,7 +19,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -51,7 +50,7 @@ type Suite struct {
 // Open starts the sides and probes the target. A control is not probed, because its target is the reference itself. The caller must close the suite.
 func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 	ctx = slowdown.With(ctx, g.opts.Slowdown)
-	opened, err := sides.Open(g.withLeaks(ctx), o)
+	opened, err := sides.Open(crash.WantLeaks(ctx), o)
 	if err != nil {
 		return nil, err
 	}
@@ -87,14 +86,6 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 		}
 	}
 	return s, nil
-}
-
-// withLeaks returns the context in which to open the sides. It makes a sanitizer build report its leaks, unless the baseline is older than that check.
-func (g *Gate) withLeaks(ctx context.Context) context.Context {
-	if g.Baseline.Predates().Has(checks.Leaks) {
-		return ctx
-	}
-	return crash.WantLeaks(ctx)
 }
 
 // On returns a suite that compares the caller's own target with the recorded answers, on a fast clock and without a probe. The suites of one gate may
@@ -279,26 +270,14 @@ func withoutCase(f func(*verdict.Result)) func(*scenario.Case, *verdict.Result) 
 	return func(_ *scenario.Case, r *verdict.Result) { f(r) }
 }
 
-// Lay returns the cases as they will run: each expects the answers that were recorded from this reference. Under an old baseline, the cases also keep
-// the set-ups that the baseline was made with.
-func (s *Suite) Lay(cases []*scenario.Case) []*scenario.Case {
-	if s.Baseline.Predates().Has(checks.NativeConf) {
-		cases = slices.Clone(cases)
-		for i, c := range cases {
-			cases[i] = c.AsWritten()
-		}
-	}
-	return s.Sides.Lay(cases)
-}
-
 // config returns the runner's configuration for a run. The caller sets its Mode.
 func (s *Suite) config(r Run) runner.Config {
 	cfg := runner.Config{
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true, Substitute: s.Substitute,
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
 		Causes: s.causesWith(r.Added), Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
-		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(), Listed: s.Baseline.ListsAll,
-		OldChecks: s.Baseline.Predates().Has(checks.Strict), OnlyNew: s.opts.New,
+		ReferenceLacks: s.referenceLacks, Snapshot: !s.Baseline.AllowsUnrecorded(), Listed: s.Baseline.ListsAll,
+		OnlyNew: s.opts.New,
 		Beyond: func(c *scenario.Case) (string, outcome.Outcome) {
 			if why, reason := s.beyondReference(c); why != "" || !r.SkipSlow || s.ReferenceKind() == refkind.OtherBuild {
 				return why, reason

@@ -38,7 +38,7 @@ func TestSkipSlow(t *testing.T) {
 }
 
 // A run says so if its baseline keeps the final snapshots from being compared.
-func TestNoSnapshotsNote(t *testing.T) {
+func TestLeftOutSnapshots(t *testing.T) {
 	for _, baselines := range [][]string{nil, {"valkey-9.1"}} {
 		g, err := New(Options{Baselines: baselines})
 		if err != nil {
@@ -46,7 +46,7 @@ func TestNoSnapshotsNote(t *testing.T) {
 		}
 		g.Baseline.Bind(oracle.Identity{}, runner.Strict)
 		live := &Suite{Gate: g, Sides: &sides.Sides{Oracle: struct{ oracle.Driver }{}}}
-		if note := live.noSnapshotsNote(); (note != "") != (baselines != nil) {
+		if note := live.leftOut(); (note != nil) != (baselines != nil) {
 			t.Errorf("with the baselines %q: %q", baselines, note)
 		}
 	}

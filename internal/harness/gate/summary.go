@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Summarize adds to sum what does not follow from the results of single cases, such as unused masks. It returns what is wrong with the run as a whole,
@@ -27,7 +26,7 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 	if servers, _ := byAgreement(out.Results); servers != nil {
 		sum.Closest = servers[0]
 	}
-	sum.BaselineFormat, sum.LeftOut = s.Baseline.Format(), s.leftOut(out.Results)
+	sum.LeftOut = s.leftOut()
 	sum.Hurried, sum.Changed = map[string]string{}, map[string]string{}
 	for _, r := range out.Results {
 		if r.Hurried != "" {
@@ -82,41 +81,13 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 	}
 	for _, note := range []string{
 		knownFaultsNote(s.reference(), s.bugsSkippedFor(out.Results)), ownFaultsNote(s.Target.Identity(), out.Results),
-		closestNote(out.Results), s.notRetried(out.Results), s.noSnapshotsNote(), newCasesNote(out.Results), s.unstableNote(out),
+		closestNote(out.Results), s.notRetried(out.Results), s.unstableNote(out),
 	} {
 		if note != "" {
 			notes = append(notes, note)
 		}
 	}
 	return append(notes, changedNotes(s.Reference, out.Results)...)
-}
-
-// newCasesNote counts the cases that were left out because they are newer than the baseline, and says how to include them. It is empty if there are
-// none.
-func newCasesNote(results []*verdict.Result) string {
-	n := 0
-	for _, r := range results {
-		if r != nil && r.Unreached == outcome.NewCase {
-			n++
-		}
-	}
-	if n == 0 {
-		return ""
-	}
-	return fmt.Sprintf("cases that are newer than the baseline, and were left out: %d; to include them, run all cases with --baseline FILE --update-baseline", n)
-}
-
-// noSnapshotsNote says which checks are off because the baseline is old or built in, and how to turn them on. It is empty if all checks are on.
-func (s *Suite) noSnapshotsNote() string {
-	switch {
-	case s.Oracle == nil || s.predated() == 0:
-		return ""
-	case s.Baseline.CoversSnapshots():
-		return "an earlier release of slotdiff wrote the baseline, so newer checks and set-ups are off; " +
-			"to turn them on, run all cases with --update-baseline"
-	}
-	return "the state at the end of each case was not compared, because a baseline is built in or has no format line; " +
-		"a baseline that --update-baseline writes covers it"
 }
 
 // CheckMerged applies the baselines to the summary of merged shards, updates them if asked to, and returns notes. An entry that names no case

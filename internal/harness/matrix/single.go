@@ -46,7 +46,7 @@ func Single(sheet *scenario.Case, line, index int, wanted []string) *scenario.Ca
 			{Title: "the cell", Steps: steps},
 		},
 	}
-	out.Header.Since, out.Header.Deadline = 0, 0
+	out.Header.Deadline = 0
 	out.Header.OwnAnswers = cell.Row.Has(Specified)
 	return out
 }

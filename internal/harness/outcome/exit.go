@@ -12,7 +12,7 @@ const (
 
 // ExitMeanings says what each exit code means, for the help and the manual.
 var ExitMeanings = [...]string{
-	ExitOK:        "something was compared, and nothing differs but what is accepted",
+	ExitOK:        "something was compared, and no difference is left that repeats and is not accepted",
 	ExitDifferent: "the target differs, crashes, hangs or lacks a feature",
 	ExitInconclusive: "inconclusive: a failure or a difference could be neither confirmed nor excused, " +
 		"or the reference differs from its own recording, crashes or hangs",

@@ -47,7 +47,6 @@ const (
 	Rare            Outcome = "rare"
 	Sighted         Outcome = "sighted"
 	Lapsed          Outcome = "lapsed"
-	Unreduced       Outcome = "unreduced"
 
 	Unconfirmed      Outcome = "unconfirmed"
 	VirtualOnly      Outcome = "virtual-only"
@@ -69,8 +68,7 @@ const (
 	AfterFailure     Outcome = "after-failure"
 	AfterExcuse      Outcome = "after-excuse"
 	NoLiveReference  Outcome = "no-live-reference"
-	OldBaseline      Outcome = "old-baseline"
-	NewCase          Outcome = "new-case"
+	BuiltInBaseline  Outcome = "built-in-baseline"
 	OtherSetUp       Outcome = "other-set-up"
 	Scratch          Outcome = "scratch-keys"
 	Denied           Outcome = "denied"
@@ -192,11 +190,6 @@ var rules = []Rule{
 		Reason:  notRepeated,
 		Meaning: "With --bugs, a failure that an earlier campaign could not confirm has stayed away for twelve more runs, and waits no longer.",
 	},
-	{
-		Outcome: Unreduced, Word: WordUnclear, Kind: KindExcused,
-		Reason:  "the next campaign reduces and announces it",
-		Meaning: "With --bugs, a new bug is no crash or hang, and its reproducer is still long. The next campaign reduces it first, and then fails for it.",
-	},
 
 	{
 		Outcome: Unconfirmed, Word: WordUnclear, Kind: KindNotCompared, Exit: ExitInconclusive, FlakyExit: ExitDifferent,
@@ -299,14 +292,9 @@ var rules = []Rule{
 		Meaning: "Only a live reference of the recorded kind can show the state.",
 	},
 	{
-		Outcome: OldBaseline, Word: WordNotCompared, Kind: KindNotCompared,
-		Reason:  "the baseline is built in, or older than the check",
-		Meaning: "A baseline is built in, or older than this check.",
-	},
-	{
-		Outcome: NewCase, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
-		Reason:  "the baseline is older than the case",
-		Meaning: "The baseline is older than this case.",
+		Outcome: BuiltInBaseline, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "a built-in baseline has no answer for it",
+		Meaning: "A built-in baseline lets the target answer like another server, and has no answer of that server for this check.",
 	},
 	{
 		Outcome: OtherSetUp, Word: WordNotCompared, Kind: KindNotCompared,

@@ -154,6 +154,6 @@ func Single(sheet *scenario.Case, packet *scenario.Step) *scenario.Case {
 	out := Only(sheet, packet)
 	out.Path = fmt.Sprintf("packet_%d%s", packet.Line, scenario.Ext)
 	out.Comments = []string{fmt.Sprintf("The packet on line %d of %s.", packet.Line, sheet.Name())}
-	out.Header.Since, out.Header.Deadline = 0, 0
+	out.Header.Deadline = 0
 	return out
 }

@@ -41,9 +41,6 @@ const (
 // transfer is the kind of the only fact that a side has while one node copies data from another.
 const transfer = "transfer"
 
-// newerKinds are the kinds of fact that no baseline before format 3 can have an entry for.
-var newerKinds = []string{"master-host", "my-epoch"}
-
 // binding reports whether a fact of the reference must hold for the target too.
 func (f Fact) binding() bool { return !strings.HasSuffix(f.Value, outdated) }
 
@@ -124,8 +121,6 @@ func byKey(lines []string) map[string]Fact {
 // Comparison compares a series of snapshots of two sides. They run on their own clocks, so a fact agrees if the sides have shown one value
 // for it, even at different times. The zero value is ready to use.
 type Comparison struct {
-	// Lenient leaves out the facts that the target does not show, and those of newerKinds.
-	Lenient bool
 	// Redials is set if a timer may replace the link to a silent peer. A request for votes skips a peer that has no link at that moment.
 	Redials bool
 	// Timed names the counters of packets whose values timing decides.
@@ -164,7 +159,7 @@ func (c *Comparison) Add(want, got []string) bool {
 // Result returns the facts that are compared, in order: the value on which the sides agreed, or else the last of each. Only the reference
 // and the harness can leave one out.
 func (c *Comparison) Result() (want, got []string) {
-	if f := c.targetTransfer(); f != nil && !c.Lenient {
+	if f := c.targetTransfer(); f != nil {
 		return []string{f.Key() + ": " + Missing}, []string{f.String()}
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.latest[0])) {
@@ -187,7 +182,7 @@ func (c *Comparison) targetTransfer() *Fact {
 func (c *Comparison) Masked() bool { return inTransfer(c.latest[0]) != nil }
 
 // TargetTransfers reports whether the target alone is in a transfer, which may yet end.
-func (c *Comparison) TargetTransfers() bool { return c.targetTransfer() != nil && !c.Lenient }
+func (c *Comparison) TargetTransfers() bool { return c.targetTransfer() != nil }
 
 // pair returns a fact of the reference and that of the target, or why they are left out.
 func (c *Comparison) pair(key string) (want, got Fact, left outcome.Outcome) {
@@ -206,10 +201,8 @@ func (c *Comparison) pair(key string) (want, got Fact, left outcome.Outcome) {
 		return want, got, outcome.Masked
 	case c.Redials && want.About == "auth-req_sent" && oneApart(want.Value, got.Value), shown && slices.Contains(c.Timed, want.About):
 		return want, got, outcome.Timers
-	case shown && !(c.Lenient && slices.Contains(newerKinds, want.Kind)):
+	case shown:
 		return want, got, ""
-	case c.Lenient:
-		return want, got, outcome.OldBaseline
 	case want.About != "" && c.latest[0][nodes] != c.latest[1][nodes] && c.agreed[nodes] == Fact{}: // that fact shows it
 		return want, got, outcome.AfterFailure
 	}

@@ -56,15 +56,6 @@ func TestSelect(t *testing.T) {
 	}
 }
 
-func TestOldBaselineMeetsNoNewKind(t *testing.T) {
-	for _, old := range []bool{false, true} {
-		c := state.Comparison{Lenient: old}
-		if c.Add([]string{"a master-host: ::1", "a my-epoch: 1"}, []string{"a master-host: 127.0.0.1", "a my-epoch: 2"}) != old {
-			t.Errorf("with an old baseline: %t; differences: %v", old, state.Differences(c.Result()))
-		}
-	}
-}
-
 func TestTimedCounters(t *testing.T) {
 	for _, tc := range []struct {
 		key, want, got string

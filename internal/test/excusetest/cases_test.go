@@ -48,8 +48,10 @@ type scene struct {
 	// varies makes the number at the site random on both builds.
 	varies   bool
 	baseline string
-	mode     string
-	adjust   func(*gate.Suite, *gate.Run, *scenario.Case)
+	// list names a built-in baseline.
+	list   string
+	mode   string
+	adjust func(*gate.Suite, *gate.Run, *scenario.Case)
 }
 
 const (
@@ -183,7 +185,7 @@ var scenes = map[string]scene{
 		header: "deadline: 2m\n", steps: "hold a within=40s\nSTRLEN k\n----\n:5\n\n",
 		adjust: func(_ *gate.Suite, r *gate.Run, _ *scenario.Case) { r.SkipSlow = true },
 	},
-	"new-case":          {header: "since: 8\n", baseline: "format 7\n"},
+	"built-in-baseline": {site: ofSnapshot, list: "valkey-9.1"},
 	"old-baseline":      {site: ofSnapshot, baseline: "ok | wording | ours"},
 	"no-live-reference": {site: ofSnapshot},
 	"other-set-up":      {site: ofSnapshot, adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) { s.Probed.Lacks = feature.Bus }},
@@ -279,7 +281,6 @@ func (s scene) build(further map[string]string, furtherOnce bool, fault Fault, s
 func open(g *gate.Gate, kind refkind.Kind, sides ratetest.Sides) *gate.Suite {
 	suite := g.On(sides.Target)
 	suite.Pace, suite.Probed = 1, &runner.Probed{Accept: g.Baseline.AcceptCause}
-	suite.Probed.Spared = g.Baseline.Predates()
 	if kind.IsLive() {
 		suite.Oracle, suite.Reference = sides.Reference, sides.Reference.Identity()
 	}
@@ -303,6 +304,9 @@ func runCase(t *testing.T, s scene, kind refkind.Kind, fault Fault) (r Result) {
 	if s.baseline != "" {
 		options.Baselines = []string{filepath.Join(t.TempDir(), "baseline.txt")}
 		setuptest.Write(t, options.Baselines[0], s.baseline+"\n")
+	}
+	if s.list != "" {
+		options.Baselines = append(options.Baselines, s.list)
 	}
 	g, err := gate.New(options)
 	if err != nil {

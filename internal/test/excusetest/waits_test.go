@@ -52,12 +52,12 @@ func TestLimitOfTheTargetFollowsTheReference(t *testing.T) {
 		"both builds are slow":                     {kind: refkind.OtherBuild, reference: 10 * s, target: 14 * s, passes: true},
 		"only the old build is slow":               {kind: refkind.OtherBuild, reference: 14 * s, passes: true},
 		"only the new build is slow":               {kind: refkind.OtherBuild, target: 14 * s},
-		"the same with an old baseline":            {kind: refkind.OtherBuild, target: 14 * s, baseline: "format 7\n", passes: true},
+		"the same with an old baseline":            {kind: refkind.OtherBuild, target: 14 * s, baseline: "format 7\n"},
 		"neither build gets there":                 {kind: refkind.OtherBuild, reference: never, target: never, passes: true},
 		"a trusted reference is slow too":          {kind: refkind.Trusted, reference: 10 * s, target: 14 * s, passes: true},
 		"a trusted reference is slow":              {kind: refkind.Trusted, reference: 10 * s, target: never},
-		"slower than a recording":                  {kind: refkind.Recorded, target: 14 * s, baseline: "format 8\n"},
-		"slow but right, with an old baseline":     {kind: refkind.Recorded, target: 14 * s, baseline: "format 7\n", passes: true},
+		"slower than a recording":                  {kind: refkind.Recorded, target: 14 * s},
+		"slower, with an old baseline":             {kind: refkind.Recorded, target: 14 * s, baseline: "format 7\n"},
 		"a lost event, with an old baseline":       {kind: refkind.Recorded, target: never, baseline: "format 7\n"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -17,7 +17,6 @@ import (
 
 const sheet = `needs:    data
 probe:    end
-since:    3
 recorded: redis 8.6.3
 
 node a cluster-node-timeout=60000 save= cluster-require-full-coverage=no

@@ -21,7 +21,7 @@ func TestSheetsForTwoBuilds(t *testing.T) {
 		"DEL": "UNLINK", "GETBIT": "BITPOS", "CLIENT UNBLOCK": crash, "CLUSTER FORGET": "CLIENT SETNAME", "ZSCAN": "SSCAN", "ACL USERS": "ACL CAT",
 		"PFCOUNT": "EXISTS",
 	}})
-	sheets, err := vocabulary.Sheets(t.Context(), [2]oracle.Driver{p.Oracle, p.Target}, 0, 0)
+	sheets, err := vocabulary.Sheets(t.Context(), [2]oracle.Driver{p.Oracle, p.Target}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

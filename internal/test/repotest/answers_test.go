@@ -47,7 +47,7 @@ func TestEveryCaseHasAnswers(t *testing.T) {
 		}
 	}
 	for _, set := range refs {
-		for _, c := range withOldSetUps(all) {
+		for _, c := range all {
 			r := set.Recording(c)
 			switch {
 			case c.Header.Reference != "":
@@ -60,17 +60,6 @@ func TestEveryCaseHasAnswers(t *testing.T) {
 			}
 		}
 	}
-}
-
-// withOldSetUps adds the cases as they run under an old baseline.
-func withOldSetUps(all []*scenario.Case) []*scenario.Case {
-	all = slices.Clone(all)
-	for _, c := range all {
-		if c.Header.NativeConf {
-			all = append(all, c.AsWritten())
-		}
-	}
-	return all
 }
 
 // Each override names a step that the server's recording has.

@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
@@ -32,7 +31,6 @@ scenario: FILL-IN, such as FR-P2C-007-E003
 anchors:  FILL-IN, such as A03 A04
 class:    FILL-IN: normal, edge or adversarial
 source:   FILL-IN, such as redis 8.6 cluster.c:clusterRedirectClient
-since:    %d
 
 node a
 ----
@@ -46,7 +44,7 @@ func create(file string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}
-	return os.WriteFile(file, fmt.Appendf(nil, skeleton, known.LatestFormat), 0o644)
+	return os.WriteFile(file, []byte(skeleton), 0o644)
 }
 
 // readNew reads a case, and checks that it has what a new case of the suite needs. The check needs no server, so it comes before the steps that run
@@ -68,8 +66,6 @@ func readNew(file string) (*scenario.Case, error) {
 		return nil, fmt.Errorf("%s: state the case's point in a comment at the top", file)
 	case h.Scenario == "" || len(h.Anchors) == 0 || h.Class == "" || h.Source == "":
 		return nil, fmt.Errorf("%s: the header needs scenario, anchors, class and source; see docs/dev/contract.md", file)
-	case h.Since < known.LatestFormat:
-		return nil, fmt.Errorf("%s: a new case needs \"since: %d\" or later, so that it turns no user's gate red", file, known.LatestFormat)
 	}
 	return c, nil
 }

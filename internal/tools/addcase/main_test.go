@@ -9,17 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 const name = "keys/get_of_a_missing_key"
 
-var (
-	since   = fmt.Sprintf("since: %d\n", known.LatestFormat)
-	written = "# The point.\n\nscenario: FR-P2C-007-E003\nanchors: A03\nclass: edge\nsource: redis 8.6 t_string.c:getCommand\n" + since +
-		"\nnode a\n----\n\na GET k\n----\n"
-)
+const written = "# The point.\n\nscenario: FR-P2C-007-E003\nanchors: A03\nclass: edge\nsource: redis 8.6 t_string.c:getCommand\n\nnode a\n----\n\na GET k\n----\n"
 
 // fake returns an adder whose directory has the case with this text, unless the text is empty. Commands that contain failing fail.
 func fake(t *testing.T, text, failing string) (a adder, ran *[]string) {
@@ -68,7 +63,6 @@ func TestBadInputRunsNothing(t *testing.T) {
 		{name, "rekord", written, "want one of record, control"},
 		{name, "record", strings.Replace(written, "# The point.\n\n", "", 1), "state the case's point"},
 		{name, "record", strings.Replace(written, "class: edge\n", "", 1), "the header needs"},
-		{name, "record", strings.Replace(written, since, "", 1), "a new case needs \"since"},
 	} {
 		a, ran := fake(t, row.text, "")
 		wantError(t, a.add(row.name, row.from), row.want)
@@ -87,7 +81,7 @@ func TestFailedStepStopsAndCanBeResumed(t *testing.T) {
 		t.Errorf("ran %q, want the steps from record to tls", *ran)
 	}
 
-	a, ran = fake(t, strings.Replace(written, since, since+"needs: plaintext\n", 1), "--tls")
+	a, ran = fake(t, strings.Replace(written, "class:", "needs: plaintext\nclass:", 1), "--tls")
 	if err := a.add(name, "tls"); err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func variants(root string) (out []*scenario.Case, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.path, err)
 		}
-		c.Path, c.Header.Since = l.path+scenario.Ext, 3
+		c.Path = l.path + scenario.Ext
 		if !strings.HasPrefix(l.path, "life/") {
 			c.Header.Reference = "valkey-9"
 		}

@@ -33,7 +33,6 @@ anchors:  A12
 class:    adversarial
 reason:   cluster.packet_parse_failclosed_violation
 source:   redis 8.6 cluster_legacy.c:clusterReadHandler, cluster_legacy.c:clusterProcessPacket
-since:    9
 deadline: 2m
 `
 

@@ -1,7 +1,5 @@
 // Command recordrefs records the answers of every built-in reference into fixtures/answers. Run it at the root of a checkout:
 //
-//	go run ./internal/tools/recordrefs [-times 3] [-only valkey-9.1] [-keep-old] [-parallel N] [PATTERN...]
-//
 // Without patterns it records every case, which takes about five minutes for each server.
 package main
 
@@ -27,7 +25,6 @@ func main() {
 	times := flag.Int("times", 3, "runs that must give the same answers")
 	only := flag.String("only", "", "record this `set` alone")
 	var job recording.Job
-	flag.BoolVar(&job.KeepOldSetUps, "keep-old", false, `keep the answers that cases with "conf: native" have given without that key`)
 	flag.IntVar(&job.Parallel, "parallel", 0, "cases to run at once; 0 picks a number for the machine")
 	flag.Parse()
 	if err := record(job, *times, *only, flag.Args()); err != nil {

@@ -63,10 +63,8 @@ func crashed(exit *oracle.ExitError) *record.Violation {
 
 // checkLog looks for a command that a node has not applied, and for a report that it has survived, such as UBSan's.
 func (o *operator) checkLog(m *member, n oracle.Node) {
-	if !o.options.TrustsApplied {
-		for _, v := range check.Applied(m.name, n.Log()) {
-			o.locked(func() { o.violate(v) })
-		}
+	for _, v := range check.Applied(m.name, n.Log()) {
+		o.locked(func() { o.violate(v) })
 	}
 	if r := crash.Survived(driverNode(n)); r != nil {
 		v := record.Violated(record.Logged, r.Key(), "%s: %s", m.name, r.Excerpt())

@@ -27,8 +27,6 @@ type Options struct {
 	Without feature.Set
 	// NoRestart skips the last check, which restarts all nodes.
 	NoRestart bool
-	// TrustsApplied leaves out the check that nodes apply all commands from their masters and their files.
-	TrustsApplied bool
 	// GoesOn lets a run go on after a broken rule of the protocol, unless that is the Sought failure.
 	GoesOn bool
 	Sought failure.Signature

@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
 
@@ -50,7 +49,6 @@ func (e *Engine) chooseClocks(ctx context.Context) (draw.Clocks, error) {
 
 func (e *Engine) probeClocks(ctx context.Context) virtual.Probed {
 	pair := virtual.Pair{Target: e.forProbe(ctx, e.opts.Target, e.target), Kind: e.referenceKind()}
-	pair.Required = !e.env.Baseline.Predates().Has(checks.SwarmAnswers)
 	if e.opts.Reference != nil {
 		pair.Reference = e.forProbe(ctx, e.opts.Reference, e.reference)
 	}

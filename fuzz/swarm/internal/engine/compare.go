@@ -13,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 )
@@ -27,8 +26,6 @@ func (e *Engine) WhyNotCompared() string {
 		return "the other build is missing; add --new and --oracle"
 	case e.env.Bugs != nil && e.env.Bugs.FailuresOnly:
 		return "--failures-only leaves that out"
-	case e.env.Baseline.Predates().Has(checks.SwarmAnswers):
-		return "the baseline is older than that check"
 	case e.opts.Trace != nil && !e.opts.Trace.Virtual:
 		return "only virtual time can compare them"
 	}

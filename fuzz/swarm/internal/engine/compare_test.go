@@ -179,13 +179,13 @@ func TestCrashOfBothAtOneStepNeedsNoFurtherRun(t *testing.T) {
 	}
 }
 
-func TestOldBaselineLeavesAnswersOut(t *testing.T) {
+func TestAnswersAreComparedUnderAnOldBaseline(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]int{"format 6\n": outcome.ExitOK, "format 7\n": outcome.ExitDifferent} {
+	for _, text := range []string{"ok | wording | ours\n", "format 6\n"} {
 		file := filepath.Join(t.TempDir(), "baseline.txt")
 		setuptest.Write(t, file, text)
 		e := gateOf(new(store), &store{patches: changes["INFO: extra fields gained"]}, loadBaseline(t, file, false))
-		if sum, _ := runSeries(t.Context(), t, e, 0, 2, 1); sum.ExitCode != want {
+		if sum, _ := runSeries(t.Context(), t, e, 0, 2, 1); sum.ExitCode != outcome.ExitDifferent {
 			t.Errorf("%s: exit code %d", text, sum.ExitCode)
 		}
 	}

@@ -47,8 +47,8 @@ type scene struct {
 	accepted patches
 	bugs     bool
 	adjust   func(*Engine)
-	// unreducedNights, if not zero, is the number of campaigns with --bugs. Their episodes are generated, and they have no time to reduce.
-	unreducedNights int
+	// unreduced generates the episodes, and leaves no time to reduce them.
+	unreduced bool
 	// late ends the campaign's time as soon as the episode has run, before its trials.
 	late bool
 	// lacksScripts gives the target that lack, which a baseline accepts. The episodes are then generated.
@@ -178,8 +178,7 @@ var scenes = map[string]scene{
 		before: []string{echo}, reference: patches{"ECHO": always(diverges + "+x")}, target: patches{"ECHO": always(diverges + "+x")},
 	},
 	"sighted":       {onceIn: 1000, adjust: func(e *Engine) { e.opts.Trace = e.opts.Trace.InRealTime() }},
-	"long":          {site: "SET", bugs: true, unreducedNights: 1},
-	"long-twice":    {site: "SET", bugs: true, unreducedNights: 2},
+	"long":          {site: "SET", bugs: true, unreduced: true},
 	"new-command":   {adjust: func(e *Engine) { e.gains.features = []string{"STRLEN"} }},
 	"accepted-lack": {site: "EVAL", lacksScripts: true},
 	"untried":       {late: true},
@@ -260,9 +259,6 @@ func runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) 
 		s.campaign(t, dir, s.accepted, "", !s.bugs)
 	}
 	sum := s.campaign(t, dir, s.target, fault, false)
-	if s.unreducedNights > 1 && sum.ExitCode == outcome.ExitOK {
-		sum = s.campaign(t, dir, s.target, fault, false)
-	}
 	var report strings.Builder
 	sum.WriteText(&report)
 	return excusetest.Result{Counts: sum.Outcomes, ExitCode: sum.ExitCode, Report: report.String()}
@@ -308,7 +304,7 @@ func (s scene) campaign(t *testing.T, dir string, further patches, fault excuset
 		if s.late {
 			o.Duration = time.Minute
 		}
-		if o.Execs = uint64(s.vain) + 1; s.unreducedNights > 0 {
+		if o.Execs = uint64(s.vain) + 1; s.unreduced {
 			e.opts.Trace, o.Execs, o.Triage.ReduceBudget = nil, 3, time.Nanosecond
 		}
 		if s.lacksScripts {

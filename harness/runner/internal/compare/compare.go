@@ -34,8 +34,9 @@ type Config struct {
 	Explore bool
 	// FailFast ends a case at its first failure.
 	FailFast bool
-	// OldChecks lets a target go without a reply in a target-only case, and skips a case whose redis.conf directive only the target refuses.
-	OldChecks bool
+	// SurvivesOnly is set in a rerun that only looks for a failure of the target. A command may then go without a reply, and a redis.conf
+	// directive that the target refuses is no difference.
+	SurvivesOnly bool
 	// Omit names the parts that are removed from received packets before they are compared.
 	Omit bus.Omit
 	// Causes names the differences of a step, each with the reason why it is accepted, if it is. If Causes is nil, any failure ends the case.

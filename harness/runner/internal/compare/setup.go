@@ -114,7 +114,7 @@ func (j *Judge) notRun(step *verdict.Step, why string) {
 // demandDirective makes it a difference that the target does not know a redis.conf directive with which the live reference has started.
 func (j *Judge) demandDirective(st *verb.Reading, step *verdict.Step) {
 	o, t := step.Oracle, step.Target
-	if j.cfg.Plan != nil && !j.cfg.OldChecks && verb.Has[*verb.StartNode](st) && t != nil && verb.Is(o.Given(), verb.OK) &&
+	if j.cfg.Plan != nil && !j.cfg.SurvivesOnly && verb.Has[*verb.StartNode](st) && t != nil && verb.Is(o.Given(), verb.OK) &&
 		strings.HasPrefix(t.Lacks, "the directive ") {
 		t.Lacks = ""
 	}

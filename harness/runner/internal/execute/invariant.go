@@ -124,7 +124,7 @@ func (s *side) checkNode(ctx context.Context, n *node) (id string, err error) {
 		switch {
 		case fault != nil && broken.Announced && s.targetOnly:
 			return "", nil
-		case fault != nil || s.firstInvariantOnly:
+		case fault != nil:
 			return "", fault
 		}
 	}

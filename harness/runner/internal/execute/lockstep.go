@@ -41,8 +41,6 @@ type Config struct {
 	Lag time.Duration
 	// Patience is the extra time that a side gets to meet a wait's condition, or to receive anything, once the other side has succeeded.
 	Patience time.Duration
-	// WholeWaits gives the target a step's whole limit too, however little time Redis needs.
-	WholeWaits bool
 	// Foreign is set if the case was not recorded from the reference. The target then waits for the reference's answers.
 	Foreign bool
 	// Reference is the kind of the reference. Two builds are treated alike, so neither leads the other, and either may run alone.
@@ -60,8 +58,6 @@ type Config struct {
 	Strict bool
 	// AlwaysBroken are the invariants that even a new node breaks. Their failed checks are only noted, from the first step on; see [Breach].
 	AlwaysBroken []failure.Signature
-	// FirstInvariantOnly ends the checks of a node at the first check that fails, even if that failure is only noted as a [Breach].
-	FirstInvariantOnly bool
 	// ReferenceBugs detects the calls in a sheet that trigger a known bug of the reference. Those calls are sent to neither side.
 	ReferenceBugs bugs.Detectors
 	// TLS is the transport of the case. It is nil for plain TCP.
@@ -120,10 +116,7 @@ type Lockstep struct {
 
 // New returns sides on which nothing has started. The caller must call [Lockstep.Close].
 func New(c *verb.Case, traits *plan.Traits, cfg Config) *Lockstep {
-	l := &Lockstep{cfg: cfg, name: c.Name(), hasPeers: traits.Members > 1}
-	if !cfg.WholeWaits {
-		l.redisTimes = waittimes.Of(c.Case)
-	}
+	l := &Lockstep{cfg: cfg, name: c.Name(), redisTimes: waittimes.Of(c.Case), hasPeers: traits.Members > 1}
 	for _, own := range cfg.Sides {
 		l.sides = append(l.sides, newSide(c, traits, cfg, own))
 	}

@@ -99,9 +99,8 @@ type side struct {
 
 	// broken has the invariants that the server is already known to break. A failed check of one of them does not fail the step, and is collected
 	// in breaches instead.
-	broken             []failure.Signature
-	breaches           []Breach
-	firstInvariantOnly bool
+	broken   []failure.Signature
+	breaches []Breach
 
 	// These belong to the current step.
 	line      int
@@ -127,8 +126,8 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 		login: c.Header.Login, smallBuffers: c.Header.SmallBuffers,
 		names: names.New(), nodes: map[string]*node{}, puppets: map[string]*actor{}, retired: map[string]string{},
 		sheet: matrix.SheetOf(c.Case), referenceBugs: cfg.ReferenceBugs, errorTexts: map[string][]string{},
-		broken: slices.Clone(cfg.AlwaysBroken), firstInvariantOnly: cfg.FirstInvariantOnly,
-		clock: fastClock{speed: 1}, trace: newTrace(),
+		broken: slices.Clone(cfg.AlwaysBroken),
+		clock:  fastClock{speed: 1}, trace: newTrace(),
 	}
 	if first := cfg.Sides[0]; first.Role == verdict.Oracle {
 		s.oracle, s.ofOracle = first.Driver, first.Server

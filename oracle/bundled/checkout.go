@@ -1,0 +1,86 @@
+package bundled
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime/debug"
+	"strings"
+	"syscall"
+
+	"golang.org/x/mod/modfile"
+
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+)
+
+// This file builds the programs of the checkout that the user is in, so that an installed slotdiff never tests its own copy of the node there.
+
+const module = "github.com/slotdiff/slotdiff"
+
+// insideCheckout reports whether the working directory is a checkout of slotdiff, or a folder of one.
+func insideCheckout() bool {
+	dir, err := os.Getwd()
+	for err == nil {
+		if gomod, err := os.ReadFile(filepath.Join(dir, "go.mod")); err == nil && modfile.ModulePath(gomod) == module {
+			return true
+		}
+		if dir == filepath.Dir(dir) {
+			break
+		}
+		dir = filepath.Dir(dir)
+	}
+	return false
+}
+
+// compile builds a program of cmd in the module of the working directory, and returns its path. The file stays in the user's cache, so that go finds
+// it up to date in the next run.
+func compile(ctx context.Context, program string, withCounters bool) (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", err
+	}
+	here, err := os.Getwd()
+	if err != nil {
+		return "", err
+	}
+	// The name is per checkout, so that another checkout's build cannot replace the file before it is used.
+	kept := filepath.Join(cache, "slotdiff", "bin", fmt.Sprintf("%s-%08x", program, crc32.ChecksumIEEE([]byte(here))))
+	args := []string{"build"}
+	if withCounters {
+		args, kept = append(args, "-cover"), kept+"-cover"
+	}
+	if err := fileutil.MakeCache(filepath.Dir(kept)); err != nil {
+		return "", err
+	}
+	out, err := exec.CommandContext(ctx, "go", append(args, "-o", kept, module+"/cmd/"+program)...).CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("go build ./cmd/%s: %w\n%s", program, err, strings.TrimSpace(string(out)))
+	}
+	return kept, nil
+}
+
+// handedOver is the environment variable that marks the slotdiff which [HandOver] has started.
+const handedOver = "SLOTDIFF_OF_CHECKOUT"
+
+// HandOver is for commands that test the node inside slotdiff's own process, such as the simulator. In a checkout, it builds that checkout's
+// slotdiff and replaces this process with it, under the same arguments. It returns nil if this program is the right one already.
+func HandOver(ctx context.Context) error {
+	if os.Getenv(handedOver) != "" || !insideCheckout() || isJustCompiled() {
+		return nil
+	}
+	exe, err := compile(ctx, "slotdiff", false)
+	if err != nil {
+		return fmt.Errorf("bundled node: %w", err)
+	}
+	return syscall.Exec(exe, os.Args, append(os.Environ(), handedOver+"=1"))
+}
+
+// isJustCompiled reports whether go run or go test has built this program from local files. They keep their programs in a folder named go-build.
+func isJustCompiled() bool {
+	exe, err := os.Executable()
+	info, ok := debug.ReadBuildInfo()
+	return err == nil && ok && info.Main.Sum == "" && strings.Contains(exe, "/go-build")
+}
