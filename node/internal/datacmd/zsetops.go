@@ -181,15 +181,22 @@ func number(f float64) float64 {
 	return f
 }
 
+// unite adds each member once, with its final score: [store.ZSet.Set] would not replace -0 by 0.
 func unite(z *store.ZSet, src []source, how combination) {
+	var members []store.Scored
+	position := map[string]int{}
 	for _, s := range src {
 		for m := range s.members {
-			score := number(s.weight * m.Score)
-			if old, ok := z.Score(m.Member); ok {
-				score = how.aggregate(old, score)
+			m.Score = number(s.weight * m.Score)
+			if i, seen := position[m.Member]; seen {
+				members[i].Score = how.aggregate(members[i].Score, m.Score)
+			} else {
+				position[m.Member], members = len(members), append(members, m)
 			}
-			z.Set(m.Member, score)
 		}
+	}
+	for _, m := range members {
+		z.Set(m.Member, m.Score)
 	}
 }
 
