@@ -24,6 +24,7 @@ const usage = `Usage: slotnode [/path/to/redis.conf] [options] [-]
 
 A Redis Cluster node. It takes the configuration file and the options of
 redis-server. Without --cluster-enabled yes it runs standalone, with one database.
+Without --bind, the client port and the bus port listen only on loopback.
 
   --mode strict|hardened  strict, the default, answers as Redis does and fails
                           closed where Redis crashes. hardened defends against

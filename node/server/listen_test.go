@@ -1,0 +1,49 @@
+//go:build slow
+
+package server
+
+import (
+	"context"
+	"io"
+	"net"
+	"runtime"
+	"slices"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// A socket that listens on all interfaces also accepts connections to 127.0.0.2.
+func TestListensOnLoopbackUnlessBound(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs 127.0.0.2")
+	}
+	t.Parallel()
+	withoutBind := func(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+		at := slices.Index(args, "--bind") // the one that every test gets
+		return Main(ctx, slices.Delete(args, at, at+2), stdout, stderr)
+	}
+	for _, c := range []struct {
+		args      []string
+		bind      string
+		elsewhere bool
+	}{
+		{nil, "127.0.0.1 -::1", false},
+		{[]string{"--protected-mode", "no"}, "127.0.0.1 -::1", false},
+		{[]string{"--bind", "127.0.0.1", "127.0.0.2"}, "127.0.0.1 127.0.0.2", true},
+	} {
+		n := startAs(t, withoutBind, t.TempDir(), c.args...)
+		n.expect("CONFIG GET bind", c.bind)
+		for _, port := range []int{n.port, n.port + bus.PortIncrement} {
+			for host, want := range map[string]bool{"127.0.0.1": true, "127.0.0.2": c.elsewhere} {
+				conn, err := net.Dial("tcp", net.JoinHostPort(host, itoa(port)))
+				if err == nil {
+					conn.Close()
+				}
+				if (err == nil) != want {
+					t.Errorf("%q: connecting to %s:%d gives %v", c.args, host, port, err)
+				}
+			}
+		}
+	}
+}
