@@ -56,17 +56,24 @@ func (d *Driver) learnCustom(ctx context.Context) (info probe.Info, err error) {
 	}
 	d.entry, d.learning = "", true
 	defer func() { d.learning = false }()
+	unprotected := false
+	try := func(ds launch.Directives) error {
+		d.defaults = ds
+		n, err := d.start(ctx, oracle.NodeSpec{Name: "probe"})
+		if err != nil {
+			return err
+		}
+		info, unprotected = launch.Describe(ctx, n.Addr(), d.image.product()), launch.IsUnprotected(ctx, n.Addr())
+		return n.Stop()
+	}
 	var errs []error
 	for _, d.cmd = range cmds {
-		d.defaults, err = launch.Negotiate(d.cmd, func(ds launch.Directives) error {
-			d.defaults = ds
-			n, err := d.start(ctx, oracle.NodeSpec{Name: "probe"})
-			if err != nil {
-				return err
-			}
-			info = launch.Describe(ctx, n.Addr(), d.image.product())
-			return n.Stop()
-		})
+		var accepted launch.Directives
+		accepted, err = launch.Negotiate(d.cmd, try)
+		if err == nil && unprotected && d.TakesConf() && try(accepted.Protected()) == nil {
+			accepted = accepted.Protected()
+		}
+		d.defaults = accepted
 		if err == nil || ctx.Err() != nil {
 			return info, err
 		}

@@ -14,7 +14,10 @@ import (
 	"time"
 
 	"github.com/containerd/errdefs"
+	"github.com/cpuguy83/dockercfg"
+	"github.com/moby/moby/api/pkg/authconfig"
 	"github.com/moby/moby/client"
+	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/provision"
@@ -56,7 +59,11 @@ func (e *engine) ensureImage(ctx context.Context, opt Options) (image, error) {
 		return image{}, fmt.Errorf("image %s: not found locally, and images of this name are never pulled", name)
 	}
 	opt.Progress("pulling the image " + name)
-	pullErr := e.pull(ctx, name, cmp.Or(opt.PullTimeout, 10*time.Minute), pullSilence)
+	login, err := loginFor(ctx, name)
+	if err != nil {
+		opt.Progress(fmt.Sprintf("cannot read the credentials of docker login, so the pull is anonymous\n  %v", err))
+	}
+	pullErr := e.pull(ctx, name, login, cmp.Or(opt.PullTimeout, 10*time.Minute), pullSilence)
 	if pullErr == nil {
 		return e.inspect(ctx, name)
 	}
@@ -94,11 +101,24 @@ func (e *engine) inspect(ctx context.Context, name string) (image, error) {
 	return img, nil
 }
 
+// loginFor returns the credentials that docker login has stored for an image's registry, encoded for the engine. It returns "" if there
+// are none.
+func loginFor(ctx context.Context, name string) (string, error) {
+	_, credentials, err := testcontainers.DockerImageAuth(ctx, name)
+	if errors.Is(err, dockercfg.ErrCredentialsNotFound) {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	return authconfig.Encode(credentials)
+}
+
 // pullSilence is how long the engine may take to start a pull. After that, it may be silent six times as long.
 const pullSilence = 15 * time.Second
 
 // pull gets an image. It gives up after timeout, or when the engine reports no progress.
-func (e *engine) pull(ctx context.Context, name string, timeout, silence time.Duration) (err error) {
+func (e *engine) pull(ctx context.Context, name, login string, timeout, silence time.Duration) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	ctx, abort := context.WithCancelCause(ctx)
@@ -111,7 +131,7 @@ func (e *engine) pull(ctx context.Context, name string, timeout, silence time.Du
 		}
 	}()
 	// The library's own pull retries until the context ends.
-	res, err := e.api.ImagePull(ctx, name, client.ImagePullOptions{})
+	res, err := e.api.ImagePull(ctx, name, client.ImagePullOptions{RegistryAuth: login})
 	if err != nil {
 		return err
 	}

@@ -82,7 +82,7 @@ func TestPull(t *testing.T) {
 	}
 	defer api.Close()
 	for tag, want := range map[string]string{"slow": "<nil>", "broken": "disk full", "stalled": "the pull makes no progress"} {
-		if got := fmt.Sprint((&engine{api: api}).pull(t.Context(), "localhost/x:"+tag, time.Minute, silence)); got != want {
+		if got := fmt.Sprint((&engine{api: api}).pull(t.Context(), "localhost/x:"+tag, "", time.Minute, silence)); got != want {
 			t.Errorf("%s: %s, want %s", tag, got, want)
 		}
 	}

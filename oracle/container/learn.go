@@ -134,6 +134,9 @@ func (d *Driver) learnWith(ctx context.Context) (info probe.Info, err error) {
 		return info, fmt.Errorf("its server is not reachable on 127.0.0.1; the engine's host network must be this machine's: %w", err)
 	}
 	d.defaults = launch.Listed(probe.Directives(ctx, c))
+	if launch.IsUnprotected(ctx, addr) {
+		d.defaults = d.defaults.Protected()
+	}
 	d.giveBack(b)
 	return info, nil
 }

@@ -38,10 +38,23 @@ func (b Builds) outcome(g Gap) outcome.Outcome {
 		return outcome.Equal
 	case inReference != inTarget: // the replies show a field that is new or gone
 		return outcome.Unavailable
+	case ofChildren(g.Name) && inheritsChildren(b[g.larger()]):
+		return outcome.Masked
 	case k == measure && (min(g.Want, g.Got) != 0 || most < leastMeasure), k == volume && 8*size <= float64(most):
 		return outcome.Masked
 	}
 	return outcome.Different
+}
+
+// childTimes are the processor times of the children that a process has waited for. They survive exec, so a server inherits those of a wrapper
+// script or of an image's entry point.
+var childTimes = []string{"used_cpu_user_children", "used_cpu_sys_children"}
+
+func ofChildren(name string) bool { return slices.Contains(childTimes, name) }
+
+// inheritsChildren reports whether a node had such a time before it did anything. The kernel divides a short time between the two by chance.
+func inheritsChildren(idle Reading) bool {
+	return slices.ContainsFunc(childTimes, func(name string) bool { return idle[name] != 0 })
 }
 
 // Differs compares a number of two nodes that have had the same input since their start.

@@ -69,6 +69,29 @@ func TestOutcomeOfANumber(t *testing.T) {
 	}
 }
 
+func TestChildrenOfAWrapperBlameNobody(t *testing.T) {
+	const user, sys = "used_cpu_user_children", "used_cpu_sys_children"
+	direct, wrapped := Reading{user: 0, sys: 0, "used_cpu_user": 0}, Reading{user: 0, sys: 900, "used_cpu_user": 0}
+	for _, tt := range []struct {
+		builds    Builds
+		name      string
+		want, got int64
+		outcome   outcome.Outcome
+	}{
+		{Builds{direct, wrapped}, user, 0, 1100, outcome.Masked},
+		{Builds{wrapped, direct}, sys, 1100, 0, outcome.Masked},
+		{Builds{direct, direct}, user, 1100, 0, outcome.Different},
+		{Builds{direct, wrapped}, user, 1100, 0, outcome.Different}, // the time is that of the reference's own child
+		{Builds{wrapped, direct}, "used_cpu_user", 1100, 0, outcome.Different},
+		// This is the change that it misses: the reference runs behind a wrapper, and the target no longer counts the time of a fork.
+		{Builds{wrapped, direct}, user, 50_000, 0, outcome.Masked},
+	} {
+		if got := tt.builds.outcome(Gap{"a", tt.name, tt.want, tt.got}); got != tt.outcome {
+			t.Errorf("%+v: got %s", tt, got)
+		}
+	}
+}
+
 // ended returns the result of a case with one counter.
 func ended(name string, want, got int64) *verdict.Result {
 	side := func(n int64) *verdict.Side { return &verdict.Side{Counts: map[string]Reading{"a": {name: n}}} }

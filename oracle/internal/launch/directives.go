@@ -1,8 +1,10 @@
 package launch
 
 import (
+	"context"
 	"errors"
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
@@ -12,6 +14,10 @@ import (
 // busProtection is a default directive that Redis 8.6 refuses and later versions require. It is written only for a server
 // that lists it or asks for it.
 const busProtection = "cluster-bus-port-protected-mode"
+
+// clientProtection is on by default in the source of Redis and Valkey, and the Dockerfiles of their official images turn that default off.
+// It is written only for a server in a container that has it off; see [Directives.Protected].
+const clientProtection = "protected-mode"
 
 // Directives is the set of default directives that a server accepts.
 type Directives map[string]bool
@@ -53,9 +59,20 @@ func quotePath(path string) string {
 // Conf returns the text of a node's configuration file: the accepted defaults, then the node's own directives.
 func (ds Directives) Conf(port *oracle.Port, dir, logfile string, own [][2]string) string {
 	base := [][2]string{{"bind", "127.0.0.1"}, {"port", NewPlace(port, dir, nil).Port}, {"dir", quotePath(dir)}, {"logfile", logfile}}
-	base = slices.DeleteFunc(append(base, oracle.Defaults(nil)...), func(d [2]string) bool { return !ds[d[0]] })
+	base = append(append(base, oracle.Defaults(nil)...), [2]string{clientProtection, "yes"})
+	base = slices.DeleteFunc(base, func(d [2]string) bool { return !ds[d[0]] })
 	return oracle.ConfText(base, own)
 }
+
+// IsUnprotected reports whether a server says that protected-mode is off.
+func IsUnprotected(ctx context.Context, addr netip.AddrPort) bool {
+	v, err := Ask(ctx, addr, "CONFIG", "GET", clientProtection)
+	return err == nil && len(v.Elems) == 2 && string(v.Elems[1].Str) == "no"
+}
+
+// Protected returns the set with "protected-mode yes", which makes an official image answer as a build from its source does. That hides
+// the server's own default, so it is only for images.
+func (ds Directives) Protected() Directives { return ds.with(clientProtection) }
 
 // Only returns the set of the given directives.
 func Only(names ...string) Directives { return Directives{}.with(names...) }
