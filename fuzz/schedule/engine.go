@@ -45,7 +45,7 @@ func (e *Engine) Episode(_ context.Context, seed uint64) (campaign.Stats, []tria
 	st, err := sim.Run(s, e.Options)
 	stats := campaign.Stats{Packets: st.Frames, Held: held, Measures: map[string]float64{
 		"steps": float64(st.Steps), "seconds of virtual time": (time.Duration(st.Millis) * time.Millisecond).Seconds(),
-		"elections won": float64(st.Elections), "elections won only under Redis's lax vote counting": float64(st.Unsound),
+		"elections won": float64(st.Elections),
 	}}
 	if violation, ok := errors.AsType[*sim.Broken](err); ok {
 		return stats, []triage.Candidate{{Failure: (&violated{input: e.inputOf(s), violation: violation}).failure()}}, nil

@@ -22,7 +22,7 @@ const (
 const failedBefore = "failed-before"
 
 // Judge names the first input of a case that Redis does not survive or that makes a node show an invalid address. If there is none, it names
-// a bug of Redis that the bundled node avoids in the case when a node moves, or else returns "".
+// a bug of Redis that the bundled node avoids in the case, or else returns "".
 func Judge(c *scenario.Case) (name string) {
 	departure := ""
 	for _, fullWaits := range []bool{false, true} {

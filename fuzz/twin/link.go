@@ -32,7 +32,7 @@ func (n *node) step(s *simulation, ev cluster.Event) {
 	var err error
 	packet, _ := ev.(cluster.Recv)
 	s.fault = guard.Parsing.Do(packet.Frame, func() {
-		n.moves.Before(n.core, s.now, ev)
+		n.watch.Before(n.core, s.now, ev)
 		err = n.core.Step(s.now, ev)
 	})
 	if s.fault != nil {
@@ -42,13 +42,16 @@ func (n *node) step(s *simulation, ev cluster.Event) {
 	if err != nil {
 		panic("fuzz/twin: " + err.Error())
 	}
+	if !n.core.HasReady() { // the core may have ignored what Redis acts on
+		s.departure = cmp.Or(s.departure, n.watch.After(n.core, s.now, n.set.NodeTimeout, nil))
+	}
 	for n.core != nil && n.core.HasReady() {
 		rd := n.core.Ready()
 		for i := range rd.Marks {
 			n.marks = append(n.marks, rd.Marks[i].Name())
 			s.onUnsafe(rd.Marks[i].Name())
 		}
-		s.departure = cmp.Or(s.departure, n.moves.After(n.core, s.now, n.set.NodeTimeout, rd.Data))
+		s.departure = cmp.Or(s.departure, n.watch.After(n.core, s.now, n.set.NodeTimeout, rd.Data))
 		if rd.Persist != nil {
 			n.saved = append(n.saved[:0:0], rd.Persist...)
 		}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/moves"
+	"github.com/slotdiff/slotdiff/fuzz/internal/avoided"
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -39,7 +39,7 @@ type simulation struct {
 	onFrame func(*Frame) bool
 	// onUnsafe is called with the name of an input that Redis does not survive.
 	onUnsafe func(name string)
-	// departure is the first bug of Redis that a core has avoided when a node moved.
+	// departure is the first bug of Redis that a core has avoided.
 	departure string
 	done      bool
 	// fault is set once a core has panicked or looped. That ends the run.
@@ -62,7 +62,7 @@ func (a *actor) isRunningNode() bool { return a != nil && a.node != nil && a.nod
 type node struct {
 	*actor
 	core       *cluster.Node
-	moves      *moves.Watch // of core
+	watch      *avoided.Watch // of core
 	set        cluster.Settings
 	saved      []byte
 	links      map[cluster.LinkID]*link
@@ -363,7 +363,7 @@ func (s *simulation) restart(a *actor) {
 		n.core = nil
 		return
 	}
-	n.links, n.moves = map[cluster.LinkID]*link{}, moves.Start(n.core, s.now)
+	n.links, n.watch = map[cluster.LinkID]*link{}, avoided.Start(n.core, s.now)
 	a.id = n.core.ID().String()
 	n.step(s, cluster.Tick{})
 }
@@ -419,6 +419,10 @@ func (n *node) configure(key, value string) {
 		n.set.AnnounceBusPort = number
 	case "cluster-replica-no-failover", "cluster-slave-no-failover":
 		n.set.ReplicaNoFailover = value == "yes"
+	case "cluster-replica-validity-factor", "cluster-slave-validity-factor":
+		if err == nil && number >= 0 {
+			n.set.ReplicaValidityFactor = number
+		}
 	case "cluster-allow-replica-migration":
 		n.set.AllowReplicaMigration = value == "yes"
 	}

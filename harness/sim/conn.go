@@ -297,9 +297,6 @@ func (s *Sim) deliver(e *end) bool {
 	}
 	switch it.kind {
 	case itemFrame:
-		if peekType(it.frame.bytes) == bus.TypeAuthAck {
-			s.checkLateVote(h, it.frame.bytes)
-		}
 		h.step(cluster.Recv{Link: e.link, Frame: it.frame.bytes})
 		s.fault.onRequest(h, e, it.frame.bytes)
 	case itemUp:

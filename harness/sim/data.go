@@ -58,6 +58,8 @@ func (h *host) performData(op cluster.DataOp) {
 	h.catchUp()
 	h.dataOp(op)
 	switch op := op.(type) {
+	case cluster.LeaveShard:
+		h.data.offset = 0
 	case cluster.Follow:
 		h.data.follows, h.data.seen = true, 0
 		h.data.from = h.sim.byClientAddr[addr{op.Host, op.Port}]

@@ -32,7 +32,4 @@
 //   - restarts: a node starts from the file that it wrote, and refuses a torn one.
 //   - keeps-keys: the owner of a migrated slot has every acknowledged write, once and in order, wherever Redis guarantees that.
 //   - no-panic: the core does not crash.
-//
-// Two weaknesses of Redis itself are only counted: a vote from the previous attempt can count for the new one, and the winner of an epoch
-// can still vote for another candidate of that epoch.
 package sim

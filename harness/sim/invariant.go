@@ -87,9 +87,6 @@ type nodeHistory struct {
 	changes   uint64 // cluster.Node.SlotChanges when owned was read
 	voted     uint64 // the highest epoch in which it has ever sent a vote
 	requested uint64 // the highest epoch in which it has ever asked for votes
-	asked     int64  // the local time of that request
-	before    int    // the value of late for the previous attempt
-	late      int    // votes for that epoch that came after the next attempt was scheduled
 	claimed   uint64 // the highest config epoch at which it has ever sent a frame as a master
 	checked   uint64 // config epochs up to this are known to be durable
 }
@@ -118,10 +115,6 @@ func (e *electors) add(node int) {
 		*e = append(*e, 0)
 	}
 	(*e)[node/64] |= 1 << (node % 64)
-}
-
-func (e *electors) has(node int) bool {
-	return e != nil && node/64 < len(*e) && (*e)[node/64]&(1<<(node%64)) != 0
 }
 
 func (e *electors) count() (n int) {
@@ -163,8 +156,7 @@ func (s *Sim) checkFrame(h *host, e *end, frame []byte) {
 		s.checkVote(h, e, current)
 	case bus.TypeAuthRequest:
 		if current > m.requested {
-			m.before, m.late = m.late, 0
-			m.requested, m.asked = current, h.clock.local(s.now)
+			m.requested = current
 			if h.disk.promised().current < current {
 				s.violate(PersistFirst, h, "asks for votes in epoch %d, which is not durable", current)
 			}
@@ -292,39 +284,17 @@ func (s *Sim) check(h *host) {
 	s.noteClaim(h)
 }
 
-// checkLateVote checks a vote that arrives. Redis forgets the votes of an attempt when it schedules the next one, at least 500 ms before it
-// takes the new epoch and asks again. A vote that arrives in between has the old epoch but counts for the new attempt, so an election may
-// be won without a majority in any one epoch. The core does as Redis does; see [Stats].Unsound.
-func (s *Sim) checkLateVote(h *host, frame []byte) {
-	m := h.seen
-	retry := 2 * max(h.set.NodeTimeout*2, 2000)
-	if bus.View(frame).CurrentEpoch() >= m.requested && h.clock.local(s.now)-m.asked > retry {
-		m.late++
-	}
-}
-
-// checkWin checks a node that has just won an election. A winner may vote for another candidate of the same epoch: Redis sets lastVoteEpoch
-// only when it grants a vote, and a candidate does not vote for itself. A replaced master no longer votes, but its successor does, so two
-// majorities need not overlap. The winners have different slots, and their epoch collision is resolved later. The core does as Redis does;
-// see [Stats].Unsound.
+// checkWin checks a node that has just won an election.
 func (s *Sim) checkWin(h *host, epoch uint64) {
 	s.stats.Elections++
 	s.tracef("%d %s wins epoch %d\n", s.now, h.name(), epoch)
 	votes := s.ledger.voters[ballot{h.seen.ident, epoch}].count()
 	if need := h.core.Size()/2 + 1; votes < need {
-		if votes+h.seen.before < need {
-			s.violate(Quorum, h, "is a master by the election of epoch %d with %d votes of %d", epoch, votes, need)
-		}
-		s.stats.Unsound++
-		s.ledger.unelected[ballot{h.seen.ident, epoch}] = true
+		s.violate(Quorum, h, "is a master by the election of epoch %d with %d votes of %d", epoch, votes, need)
 		return
 	}
 	if other, ok := s.ledger.winners[epoch]; ok && other != h.seen.ident {
-		if !s.ledger.voters[ballot{h.seen.ident, epoch}].has(other) {
-			s.violate(OneWinner, h, "wins epoch %d, which %s won", epoch, s.ledger.names[other])
-		}
-		s.stats.Unsound++
-		s.ledger.unelected[ballot{h.seen.ident, epoch}] = true
+		s.violate(OneWinner, h, "wins epoch %d, which %s won", epoch, s.ledger.names[other])
 		return
 	}
 	s.ledger.winners[epoch] = h.seen.ident

@@ -126,8 +126,7 @@ type (
 	Takeover struct{ Host Host }
 	// Bump is CLUSTER BUMPEPOCH.
 	Bump struct{ Host Host }
-	// Move moves slots to a master as redis-cli does, but has that master save them before the source gives them up. Redis does not sync
-	// the new owner's file, so a power failure could otherwise lose the slots.
+	// Move moves slots to a master as redis-cli does.
 	Move struct {
 		Lo, Hi int
 		To     Host
@@ -401,7 +400,6 @@ func (o *Move) apply(s *Sim) {
 				moved = append(moved, n)
 			}
 		}
-		to.do(cluster.SaveConfig{})
 		if s.turn(to); to.core == nil {
 			return
 		}

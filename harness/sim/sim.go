@@ -29,7 +29,6 @@ type Stats struct {
 	Frames    uint64 // frames that cores sent
 	Votes     uint64 // votes that were given
 	Elections uint64 // elections that were won
-	Unsound   uint64 // elections won with votes of an earlier epoch or of another winner, which Redis allows
 	Millis    int64  // virtual time
 }
 

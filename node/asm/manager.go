@@ -263,6 +263,8 @@ func (m *Manager) SlotsLost(now int64, lost *slot.Set) (known bool) {
 	case t.Import || t.State != StreamEOF:
 		m.cancel(t, "slots configuration updated")
 		m.logf(true, "ASM config update failed: ASM task is not in the correct state for config update: %s", t.State)
+		// Redis keeps the keys after a late handoff too, and serves them again if the slots return (late-handoff-keeps-keys).
+		return !t.migrating.pauseExpired
 	default:
 		m.completed(t)
 		m.Schedule(&t.Slots)

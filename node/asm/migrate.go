@@ -19,6 +19,8 @@ type migrateSide struct {
 	taken          int64  // the bytes that had been sent by then
 	began          int64  // when the snapshot began, in ms
 	drainedAt      int64  // when the destination had drained its buffer, in ms; zero until then
+	// pauseExpired is set if the task has failed because the destination did not claim the slots in time.
+	pauseExpired bool
 }
 
 // Sync handles CLUSTER SYNCSLOTS SYNC, a destination's request for slots. It returns the reason for a refusal, or "". Mirrors that part of
@@ -230,6 +232,7 @@ func (m *Manager) wakeMigrate(t *Task) {
 		return
 	}
 	if m.now-t.paused >= m.node.Settings().PauseTimeout {
+		t.migrating.pauseExpired = true
 		m.failTask(t, "Server paused timeout")
 		return
 	}

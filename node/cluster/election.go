@@ -14,6 +14,23 @@ type election struct {
 	lastLogged Time
 }
 
+// Election is the state of a node's attempt to replace its master.
+type Election struct {
+	// Scheduled is set from when the attempt is planned until votes are requested. Previous is then the epoch of the attempt before, or zero.
+	Scheduled bool
+	Previous  uint64
+	// Asked is the epoch in which votes have been requested, or zero.
+	Asked uint64
+}
+
+// Election returns the state of the current attempt, which is zero if there is none.
+func (n *Node) Election() Election {
+	if n.vote.sent {
+		return Election{Asked: n.vote.epoch}
+	}
+	return Election{Scheduled: n.vote.time != 0, Previous: n.vote.epoch}
+}
+
 // Durations of an election. Source: clusterHandleSlaveFailover of 8.6.3.
 const (
 	minAuthTimeout   = 2000
@@ -85,6 +102,7 @@ func (n *Node) handleReplicaFailover() {
 			me.configEpoch = v.epoch
 			n.logf(LevelNotice, "configEpoch set to %d after successful failover", v.epoch)
 		}
+		n.wonEpoch = v.epoch
 		n.replaceMaster()
 		// Redis keeps the votes. If it is soon a replica again, they win its next failover under the old epoch, and the writes that it
 		// then acknowledges are lost (votes-are-used-again).

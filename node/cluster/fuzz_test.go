@@ -298,7 +298,7 @@ func foreseeable(marks []Mark) (s UnsafeSet, whole bool) {
 	whole = true
 	for _, m := range marks {
 		switch m.Unsafe {
-		case UnsafeEpochOverflow, UnsafeOwnMaster, UnsafeLostMaster, UnsafeUnknownMaster, UnsafeEpochFalls, UnsafeRoleSplit:
+		case UnsafeEpochOverflow, UnsafeOwnMaster, UnsafeLostMaster, UnsafeUnknownMaster, UnsafeRoleSplit:
 			whole = false
 		default:
 			s.add(m.Unsafe)

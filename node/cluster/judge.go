@@ -41,7 +41,7 @@ func (s *UnsafeSet) add(u Unsafe) { *s |= 1 << u }
 
 // Survived reports whether Redis survives all of them.
 func (s UnsafeSet) Survived() bool {
-	return s&^(1<<UnsafeEpochOverflow|1<<UnsafeEpochFalls|1<<UnsafeReplicaCircle) == 0
+	return s&^(1<<UnsafeEpochOverflow|1<<UnsafeReplicaCircle) == 0
 }
 
 // All are the rules of the set, in the order of the enum.

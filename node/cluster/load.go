@@ -26,6 +26,7 @@ func (n *Node) load(f *nodesconf.File) error {
 	}
 	n.currentEpoch, n.lastVoteEpoch = f.CurrentEpoch, f.VoteEpoch
 	n.currentEpoch = n.maxEpoch()
+	n.wonEpoch = n.myself.configEpoch
 	return nil
 }
 

@@ -46,6 +46,9 @@ type Node struct {
 	firstUpdate   Time // when the state was first computed, 0: not yet
 	minorityTime  Time // when this node was last in a minority
 	lastVoteEpoch uint64
+	// wonEpoch is the epoch of the last election that this node has won, or zero. nodes.conf has no field for it, so after a restart it
+	// is the node's config epoch.
+	wonEpoch uint64
 
 	manual  manualFailover
 	vote    election

@@ -47,8 +47,8 @@ type Send struct {
 	Frame []byte
 }
 
-// DataOp is an effect on the data plane: [SlotsLost], [DropKeys], [DropShardChannels], [Follow], [Unfollow],
-// [EmptyData], [Deliver], [PauseWrites] or [ResumeWrites].
+// DataOp is an effect on the data plane: [SlotsLost], [DropKeys], [DropShardChannels], [LeaveShard], [Follow],
+// [Unfollow], [EmptyData], [Deliver], [PauseWrites] or [ResumeWrites].
 type DataOp interface{ dataOp() }
 
 // DropKeys deletes the keys of slots that another node has won.
@@ -56,6 +56,10 @@ type DropKeys struct{ Slots slot.Set }
 
 // DropShardChannels unsubscribes every client from the shard channels of slots whose owner changed, slot by slot.
 type DropShardChannels struct{ Slots slot.Set }
+
+// LeaveShard precedes the [Follow] of a master in another shard. Until the link to that master is up, or an [Unfollow], each [Report] must
+// have the offset 0, and say that the master was never seen.
+type LeaveShard struct{}
 
 // Follow makes this server a replica of the one at Host:Port (replicationSetMaster).
 type Follow struct {
@@ -84,6 +88,7 @@ type ResumeWrites struct{}
 
 func (DropKeys) dataOp()          {}
 func (DropShardChannels) dataOp() {}
+func (LeaveShard) dataOp()        {}
 func (Follow) dataOp()            {}
 func (Unfollow) dataOp()          {}
 func (EmptyData) dataOp()         {}

@@ -303,9 +303,8 @@ func (n *Node) demote(sender, master *peer, epoch uint64) {
 		n.setAsMaster(master)
 		if master == n.myself {
 			n.mendSplitRole("node %s says that I am its master", sender.id)
-			if epoch < n.myself.configEpoch && n.unsafe(UnsafeEpochFalls, "node %s hands me its slots at epoch %d", sender.id, epoch) != Allow {
-				epoch = n.myself.configEpoch
-			}
+			// Redis lowers its epoch, and then loses slots and their keys to claims that it had beaten (config-epoch-decreases).
+			epoch = max(epoch, n.myself.configEpoch)
 		}
 		master.configEpoch = epoch
 		n.logf(LevelNotice, "A failover occurred in shard %s; node %s lost %d slot(s) to node %s with a config epoch of %d",

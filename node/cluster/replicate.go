@@ -15,10 +15,14 @@ func (n *Node) becomeReplicaOf(p *peer) {
 	} else if n.myself.master != nil {
 		n.removeReplica(n.myself.master, n.myself)
 	}
+	changesShard := n.myself.shardID != p.shardID
 	n.setMaster(n.myself, p)
 	n.orphans.stale = true
 	n.updateShard(n.myself, p.shardID)
 	n.addReplica(p, n.myself)
+	if changesShard {
+		n.leaveShard()
+	}
 	n.follow(p)
 	// removeAllNotOwnedShardChannelSubscriptions
 	all := slot.Full()
@@ -26,6 +30,13 @@ func (n *Node) becomeReplicaOf(p *peer) {
 	n.dropChannels()
 	n.changed, n.anyChanged, n.lastChanged = others, true, slot.Count-1
 	n.resetManualFailover()
+}
+
+// leaveShard gives up the offset and the age of the data, which are those of the former shard. Redis keeps both, so that the node can win an
+// election without any key of its new shard (offset-of-another-shard).
+func (n *Node) leaveShard() {
+	n.report.ReplOffset, n.report.MasterSeen = 0, 0 // packets may leave before the next Report
+	n.ready.Data = append(n.ready.Data, LeaveShard{})
 }
 
 // follow makes the data plane replicate p (replicationSetMaster).

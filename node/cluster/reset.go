@@ -31,6 +31,7 @@ func (n *Node) handleReset(r Reset) Answer {
 	n.blacklist = nil
 	if r.Hard {
 		n.currentEpoch, n.lastVoteEpoch, n.myself.configEpoch = 0, 0, 0
+		n.wonEpoch = 0
 		n.logf(LevelNotice, "configEpoch set to 0 via CLUSTER RESET HARD")
 		delete(n.byID, n.myself.id)
 		n.myself.id, n.myself.shardID = n.randomID(), n.randomID()

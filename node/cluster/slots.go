@@ -232,7 +232,9 @@ func (n *Node) handleSetSlot(r SetSlot) Answer {
 	default:
 		return refuse("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
 	}
-	n.later(todoSave | todoUpdateState)
+	// Redis does not sync (setslot-is-not-synced). After a power failure nobody would claim the slot, or this node would delete the keys
+	// that it has imported.
+	n.later(todoSave | todoSync | todoUpdateState)
 	return ok
 }
 

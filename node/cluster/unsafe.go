@@ -41,9 +41,6 @@ const (
 	UnsafeReplicaCircle
 	// UnsafeUnknownMaster: a slot is claimed while this node's own master is unknown (null pointer).
 	UnsafeUnknownMaster
-	// UnsafeEpochFalls: a replica hands its slots to this node at an epoch below this node's own, which Redis takes over: its
-	// claims are then older than those that it has made (two owners of a slot).
-	UnsafeEpochFalls
 	// UnsafeRoleSplit: a packet makes this node, a replica, a master, while Redis keeps replicating (ROLE and CLUSTER NODES disagree
 	// forever).
 	UnsafeRoleSplit
@@ -76,7 +73,6 @@ var unsafeNames = [...]string{
 	UnsafeReplicaOfItself: "replica-of-itself",
 	UnsafeReplicaCircle:   "replica-circle",
 	UnsafeUnknownMaster:   "unknown-master",
-	UnsafeEpochFalls:      "epoch-falls",
 	UnsafeRoleSplit:       "role-split",
 	UnsafeRolelessReplica: "roleless-replica",
 	UnsafeLinkFreed:       "link-freed",

@@ -175,17 +175,6 @@ func TestUnsafe(t *testing.T) {
 			}
 			s.n.setAsMaster(s.n.myself)
 		},
-		UnsafeEpochFalls: func(s *stage) {
-			s.n.currentEpoch, s.n.myself.configEpoch = 5, 5
-			own := s.n.myself
-			s.n.updateShard(s.n.lookup(puppetID('p')), own.shardID)
-			s.recv(s.accept(), packet('p', func(p *bus.Packet, _ *bus.Ping) {
-				p.ReplicaOf, p.Flags, p.ConfigEpoch = own.id, flagReplica|bus.FlagMyself, 4
-			}))
-			if own.configEpoch != 5 || s.n.lookup(puppetID('p')).master != own {
-				s.net.tb.Errorf("nodes:\n%s", s.nodes())
-			}
-		},
 		UnsafeRolelessReplica: func(s *stage) {
 			s.recv(s.accept(), packet('p', withGossip(bus.Gossip{ID: puppetID('q'), IP: bus.IPFrom("10.0.0.51")})))
 			s.recv(s.accept(), packet('q', func(p *bus.Packet, _ *bus.Ping) { p.ReplicaOf = puppetID('p') }))

@@ -20,6 +20,9 @@ func (n *Node) handleAuthRequest(sender *peer, pkt *bus.Packet) {
 	case n.lastVoteEpoch == n.currentEpoch:
 		deny("already voted for epoch %d", n.currentEpoch)
 		return
+	case n.wonEpoch == n.currentEpoch: // Redis votes, so an epoch can have two winners (winner-votes-again)
+		deny("I have won epoch %d myself", n.currentEpoch)
+		return
 	case sender.isMaster():
 		deny("it is a master node")
 		return
@@ -50,6 +53,9 @@ func (n *Node) handleAuthRequest(sender *peer, pkt *bus.Packet) {
 
 // handleAuthAck counts a vote. Like Redis, it counts a master as often as it answers.
 func (n *Node) handleAuthAck(sender *peer, pkt *bus.Packet) {
+	if !n.vote.sent {
+		return // the vote is for an earlier attempt, and Redis counts it for the next (late-vote-counts)
+	}
 	if sender.isMaster() && sender.numSlots > 0 && pkt.CurrentEpoch >= n.vote.epoch {
 		n.vote.count++
 		n.later(todoFailover)

@@ -28,6 +28,8 @@ func (e *Engine) Perform(op cluster.DataOp) {
 		for s := op.Slots.Next(0); s >= 0 && !e.stats.Slots.Empty(); s = op.Slots.Next(s + 1) {
 			e.stats.Slots.Forget(s)
 		}
+	case cluster.LeaveShard:
+		e.upstream.Link.OtherShard = true
 	case cluster.Follow:
 		e.follow(op.Host, op.Port)
 	case cluster.Unfollow:

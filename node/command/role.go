@@ -47,7 +47,7 @@ func (e *Engine) unfollow() {
 
 	e.keepExpired()
 	e.upstream.CutStream()
-	e.upstream.Link.Uncached = false // a master has its own position
+	e.upstream.Link.Uncached, e.upstream.Link.OtherShard = false, false // a master has its own position
 	e.upstream.Link.Unfollow()
 	e.downstream.Lead()
 	e.migration.Promoted(e.clock.Mono.Ms())

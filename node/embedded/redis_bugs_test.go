@@ -190,3 +190,32 @@ func TestLateReplicaKeepsTheDataOfItsMaster(t *testing.T) {
 		}
 	}
 }
+
+// The new master delays the transfer, so the replica has only the keys of its former shard.
+func TestMovedReplicaHasNoOffsetUntilItHasSynchronized(t *testing.T) {
+	t.Parallel()
+	ctx, addrs := t.Context(), embedded.Start(t, 2, 1, "repl-ping-replica-period 1").Addrs()
+	master, replica := connect(t, addrs[1]), connect(t, addrs[2])
+	id := replica.ClusterMyID(ctx).Val()
+	announced := func() int64 {
+		for _, shard := range master.ClusterShards(ctx).Val() {
+			for _, n := range shard.Nodes {
+				if n.ID == id {
+					return n.ReplicationOffset
+				}
+			}
+		}
+		return -1
+	}
+	await(t, "the replica announces an offset", func() bool { return announced() > 0 })
+	err := errors.Join(master.ConfigSet(ctx, "repl-diskless-sync-delay", "1000").Err(), replica.ClusterReplicate(ctx, master.ClusterMyID(ctx).Val()).Err())
+	if err != nil {
+		t.Fatal(err)
+	}
+	await(t, "the replica waits for the transfer", func() bool { return strings.Contains(master.Info(ctx, "replication").Val(), "connected_slaves:2") })
+	await(t, "the replica announces no offset", func() bool { return announced() == 0 })
+	if err := master.ConfigSet(ctx, "repl-diskless-sync-delay", "0").Err(); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "the replica announces its new offset", func() bool { return announced() > 0 })
+}

@@ -44,7 +44,6 @@ var rules = map[cluster.Unsafe]struct {
 	cluster.UnsafeReplicaOfItself: {MetadataAnomaly, MetadataSanitization},
 	cluster.UnsafeRolelessReplica: {MetadataAnomaly, MetadataSanitization},
 	cluster.UnsafeEpochOverflow:   {ResourceAnomaly, ResourceClamp},
-	cluster.UnsafeEpochFalls:      {ResourceAnomaly, ResourceClamp},
 	cluster.UnsafeReplicaCircle:   {ResourceAnomaly, ResourceClamp},
 	cluster.UnsafeOwnID:           {IdentityDrift, None},
 	cluster.UnsafeOwnMaster:       {SlotOwnerDrift, None},

@@ -45,7 +45,7 @@ func TestStrict(t *testing.T) {
 			t.Errorf("%s: %s, want %s", u, got, want)
 		}
 	}
-	if got := p.Decide(suspect(false, cluster.UnsafeEpochFalls, cluster.UnsafeName)); got != cluster.Refuse {
+	if got := p.Decide(suspect(false, cluster.UnsafeEpochOverflow, cluster.UnsafeName)); got != cluster.Refuse {
 		t.Errorf("one that Redis survives beside one that it does not: %s", got)
 	}
 	if len(l) != 0 || p.Off() != "" || p.Hardened() {

@@ -72,6 +72,8 @@ type Replica struct {
 	Demoted bool
 	// Uncached makes PSYNC ask for a full sync although there is a backlog. It lasts until the link is up again.
 	Uncached bool
+	// OtherShard means that the data and the offset are not those of the master's shard. The caller sets it; it lasts until the link is up.
+	OtherShard bool
 
 	backlog      *Backlog
 	settings     Settings
@@ -476,7 +478,7 @@ func (r *Replica) Loaded(now int64) {
 }
 
 func (r *Replica) online(now int64) {
-	r.backlog.Restored, r.Demoted, r.Uncached = false, false, false
+	r.backlog.Restored, r.Demoted, r.Uncached, r.OtherShard = false, false, false, false
 	if r.DownSince != 0 {
 		r.Down += now - r.DownSince
 	}

@@ -54,12 +54,35 @@ func TestNearMissesAreCompared(t *testing.T) {
 		{bugs.ReplicaKeepsOldAddress, "q send FAIL about=$p.id", "q send PING"},
 		{bugs.ReplicaKeepsOldAddress, "moved reply PING PONG", "moved reply PING PING"},
 		{"votes-are-used-again", "FAIL about=$s.id", "FAIL about=$r.id"},
+		{bugs.LateVoteCounts, "q send FAIL about=$p.id", "q send PING"},
+		{bugs.WinnerVotesAgain, "AUTH_REQUEST currentEpoch=4", "AUTH_REQUEST currentEpoch=5"},
+		{bugs.ConfigEpochDecreases, "slots=0-9 configEpoch=2", "slots=0-9 configEpoch=6"},
+		{bugs.LateHandoffKeepsKeys, "write-pause-timeout=1000", "write-pause-timeout=100000"},
 		{"sort-is-refused-at-load", "appendonly=yes", "appendonly=no"},
 		{"reload-hides-an-expiry", "a DEBUG LOADAOF", "a SAVE"},
 		{bugs.ResetKeepsAppendOnlyFile, "appendonly=yes", "appendonly=no"},
 	} {
 		if got := Hazard(caseOfBug(t, tc.bug, tc.from, tc.to), redis); got != "" {
 			t.Errorf("%+v is held back as %s", tc, got)
+		}
+	}
+}
+
+// The cases of these bugs demand the fix, which the node has and Redis 8.6.3 lacks.
+func TestFixesOfTheNodeAreHeldBack(t *testing.T) {
+	const lset, offset = "lset-index-wraps", "offset-of-another-shard"
+	redis := bugs.Detect(oracle.RecordedRelease())
+	for _, tc := range []struct{ bug, from, to, want string }{
+		{lset, "", "", lset},
+		{lset, "4294967296", "-4294967297", lset},
+		{lset, "a LSET k", `a EVAL "return redis.call(unpack(ARGV))" 0 LSET k`, lset},
+		{lset, "4294967296", "-1", ""},
+		{lset, "4294967296", "2147483648", ""}, // its low bits are out of range too
+		{offset, "", "", offset},
+		{offset, "r CLUSTER REPLICATE $b.id", "r CLUSTER REPLICATE $a.id", ""},
+	} {
+		if got := Hazard(caseOfBug(t, tc.bug, tc.from, tc.to), redis); got != tc.want {
+			t.Errorf("%+v is held back as %q", tc, got)
 		}
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/moves"
+	"github.com/slotdiff/slotdiff/fuzz/internal/avoided"
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -32,7 +32,7 @@ func Hazard(c *scenario.Case, reference bugs.Detectors) string {
 	if name := reference.Case(c); name != "" {
 		return name
 	}
-	if name := twin.Judge(c); !moves.IsBug(name) || reference.HoldsSimulated(name) {
+	if name := twin.Judge(c); !avoided.IsBug(name) || reference.HoldsSimulated(name) {
 		return name
 	}
 	return ""

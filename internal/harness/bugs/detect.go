@@ -41,6 +41,9 @@ var detectors = map[string]detector{
 	"script-keeps-cross-slot-mark":     {cell: func(_, situation string) bool { return strings.HasPrefix(situation, "two-slots+script") }},
 	"subcommand-by-full-name":          {command: func(argv [][]byte) bool { return bytes.ContainsRune(argv[0], '|') }},
 	"pfmerge-without-sources":          {command: func(argv [][]byte) bool { return len(argv) == 2 && is(argv[0], "PFMERGE") }},
+	"lset-index-wraps":                 {command: wrapsListIndex},
+	"offset-of-another-shard":          {steps: changesMaster},
+	LateHandoffKeepsKeys:               {steps: inOrder(shortHandoff, `SYNCSLOTS SYNC|MIGRATION IMPORT`, `\bslots=|CLUSTER (SLOTS|NODES|SHARDS)|DBSIZE`)},
 	"store-twice":                      {command: storesTwice},
 	SortStaleErrno:                     {steps: sortsAfterRangeError, shows: lazyre.New(`^-ERR One or more scores can't be converted`)},
 	"syncslots-retry-without-node-id":  {steps: retriesSync},
@@ -75,9 +78,10 @@ var detectors = map[string]detector{
 	"failed-bitfield-is-not-replicated": {unreplicated: func(argv [][]byte) bool { return is(argv[0], "BITFIELD") && index(argv, "FAIL") > 0 }},
 
 	// A check of a running cluster names these itself.
-	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, VoteBeforeSave: {}, FailsANodeAlone: {},
-	// So it does with these, whose inputs fuzz/internal/moves recognizes.
+	ReplicaOfAReplica: {}, VoteBeforeSave: {}, FailsANodeAlone: {},
+	// fuzz/internal/avoided recognizes the inputs of these.
 	EpochOfAnotherNode: {simulated: true}, ReplicaKeepsOldAddress: {simulated: true}, LostAddressStaysLost: {simulated: true},
+	ConfigEpochDecreases: {simulated: true}, LateVoteCounts: {simulated: true}, WinnerVotesAgain: {simulated: true},
 
 	"reset-is-replayed":       {shows: lazyre.New(`^a node fails on cluster\|reset from its append-only file`)},
 	"slot-import-is-replayed": {shows: lazyre.New(`^a node fails on cluster\|syncslots from its append-only file`)},
@@ -102,6 +106,15 @@ const (
 	ReplicaKeepsOldAddress   = "replica-keeps-old-address"
 	LostAddressStaysLost     = "lost-address-stays-lost"
 )
+
+// The bugs of elections that a simulation names.
+const (
+	LateVoteCounts   = "late-vote-counts"
+	WinnerVotesAgain = "winner-votes-again"
+)
+
+// IsSimulated reports whether it takes a simulation to recognize the inputs of the bug with a name.
+func IsSimulated(name string) bool { return detectors[name].simulated }
 
 // Detectors are the predicates of the bugs that one server has. Each method returns the name of a bug, or "".
 type Detectors []namedDetector
@@ -209,6 +222,18 @@ func overflowsFieldCount(argv [][]byte) bool {
 		}
 	}
 	return false
+}
+
+// wrapsListIndex reports whether LSET, also in a script, has an index that does not fit 32 bits, and whose low bits could be an index of a list.
+func wrapsListIndex(argv [][]byte) bool {
+	const longestList = 1 << 20 // that a fuzzer builds
+	at := index(argv, "LSET")
+	if at < 0 || at+3 >= len(argv) {
+		return false
+	}
+	i, err := strconv.ParseInt(string(argv[at+2]), 10, 64)
+	low := int64(int32(i))
+	return err == nil && low != i && -longestList <= low && low < longestList
 }
 
 // setsFieldTwice reports whether HSETEX sets a TTL and names a field twice.
@@ -364,6 +389,9 @@ func laterPrefixesOverlap(argv [][]byte) bool {
 	}
 	return false
 }
+
+// shortHandoff matches a write pause of less than ten seconds, which can time out in a case.
+const shortHandoff = `write-pause-timeout[ =]"?\d{1,4}\b`
 
 // These match the steps that turn the append-only file on, and those that load it.
 const (

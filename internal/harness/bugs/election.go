@@ -44,3 +44,20 @@ func failsOverDuringScript(steps []*scenario.Step) bool {
 	}
 	return false
 }
+
+// changesMaster reports whether a node that CLUSTER REPLICATE has given one master gets another in that way.
+func changesMaster(steps []*scenario.Step) bool {
+	masters := map[string]string{}
+	for _, st := range steps {
+		master, replicates := strings.CutPrefix(strings.ToUpper(strings.TrimPrefix(wordsOf(st), "send ")), "CLUSTER REPLICATE ")
+		if !replicates || len(st.Expect) > 0 && strings.HasPrefix(st.Expect[0], "-") {
+			continue
+		}
+		node, _, _ := strings.Cut(st.Actor, "/")
+		if former := masters[node]; former != "" && former != master {
+			return true
+		}
+		masters[node] = master
+	}
+	return false
+}

@@ -17,6 +17,7 @@ import (
 var unrecordable = map[string]string{
 	"slot-stats-of-a-sub-replica": "the reply comes from uninitialized memory",
 	"full-socket-closes-link":     "the kernel decides where a socket becomes full",
+	"setslot-is-not-synced":       "only a power failure shows it",
 	"vote-before-save":            "only a power failure shows it",
 }
 
@@ -26,7 +27,7 @@ func TestEveryDifferenceOfTheNodeHasACase(t *testing.T) {
 		if b.NodeDiffers() && (b.Case == "") != (unrecordable[b.Name] != "") {
 			t.Errorf("%s: the node differs, so the bug needs either a case or a reason why it cannot have one", b.Name)
 		}
-		if hasBug := below(b.Case, "fixtures/differences") || below(b.Case, "fixtures/unreplicated"); hasBug != (b.Differs != nil) {
+		if hasBug := below(b.Case, "fixtures/differences") || below(b.Case, "fixtures/unreplicated") || b.Also != nil; hasBug != (b.Differs != nil) {
 			t.Errorf("%s: the cases that are recorded with a bug, and only they, need differs", b.Name)
 		}
 		if strings.Contains(read(t, "fixtures/divergences.txt"), b.Name) {
@@ -75,8 +76,12 @@ func checkDifference(t *testing.T, b *bugs.Bug, r *verdict.Result) {
 		}
 	}
 	passes := r.Verdict == verdict.Pass || r.Verdict == verdict.Known
-	if !passes || len(causes) != len(r.Causes) || !slices.Equal(causes, b.Differs) {
-		t.Errorf("%s: %s (%s), %+v; want only the causes %q, in the last step", r.Case, r.Verdict, r.Cause, r.Causes, b.Differs)
+	want := b.Differs
+	if below(b.Case, "fixes") { // the row's causes are those of other cases
+		want = nil
+	}
+	if !passes || len(causes) != len(r.Causes) || !slices.Equal(causes, want) {
+		t.Errorf("%s: %s (%s), %+v; want only the causes %q, in the last step", r.Case, r.Verdict, r.Cause, r.Causes, want)
 		return
 	}
 	if below(b.Case, "fixtures/unreplicated") { // such a case ends with the same read on a master and on its replica

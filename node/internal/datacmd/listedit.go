@@ -22,7 +22,6 @@ func lset(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	o.Grow(c.Argv[3])
-	i = int64(int32(i)) // truncated as in t_list.c:listTypeReplaceAtIndex
 	if i < 0 {
 		i += int64(o.Len())
 	}

@@ -88,8 +88,10 @@ func (u *Upstream) LinkUp() bool { return u.Link.State() == repl.Connected }
 
 // Resyncing reports whether this replica has lost its position in the stream, or a snapshot is replacing its data other than by
 // repl-diskless-load swapdb. The old keys still serve, but the replica gossips offset 0 as Redis does, which hides it from CLUSTER SLOTS
-// and ranks it last in an election.
-func (u *Upstream) Resyncing() bool { return u.Link.Uncached || u.Link.Loading() && !u.swapsDB() }
+// and ranks it last in an election. A replica that has changed shards has no position either.
+func (u *Upstream) Resyncing() bool {
+	return u.Link.Uncached || u.Link.OtherShard || u.Link.Loading() && !u.swapsDB()
+}
 
 // Loading reports whether a master's snapshot is being loaded, and whether Redis would serve its old keys meanwhile.
 func (u *Upstream) Loading() (loading, async bool) {
@@ -115,6 +117,9 @@ func (u *Upstream) RefusesStale() bool {
 func (u *Upstream) MasterSeen() int64 {
 	if u.LinkUp() {
 		return u.Link.Heard
+	}
+	if u.Link.OtherShard {
+		return 0
 	}
 	return u.Link.DownSince
 }

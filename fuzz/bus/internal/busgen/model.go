@@ -8,7 +8,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/moves"
+	"github.com/slotdiff/slotdiff/fuzz/internal/avoided"
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/node/cluster"
@@ -22,8 +22,8 @@ const NodeTimeout = 3_600_000
 // model predicts what a node does with an episode, using the bundled node's core.
 type model struct {
 	n     *cluster.Node
-	rand  *rand.PCG    // of n
-	moves *moves.Watch // of n
+	rand  *rand.PCG      // of n
+	watch *avoided.Watch // of n
 	now   cluster.Time
 	links [LinkCount]*modelLink
 	byID  map[cluster.LinkID]*modelLink
@@ -87,7 +87,7 @@ func newModel(p *guard.Progress) *model {
 	}
 	t := &model{
 		n: n, rand: random, now: start, byID: map[cluster.LinkID]*modelLink{}, dials: map[Link]cluster.LinkID{}, progress: p,
-		moves: moves.Start(n, start),
+		watch: avoided.Start(n, start),
 	}
 	t.step(cluster.Tick{})
 	t.now += MinNodeAge.Milliseconds() // like the nodes of a lane
@@ -306,7 +306,7 @@ func (t *model) step(ev cluster.Event) (eff effect) {
 }
 
 func (t *model) stepInto(ev cluster.Event, eff *effect) {
-	t.moves.Before(t.n, t.now, ev)
+	t.watch.Before(t.n, t.now, ev)
 	if err := t.n.Step(t.now, ev); err != nil {
 		panic("busgen: " + err.Error())
 	}
@@ -316,7 +316,7 @@ func (t *model) stepInto(ev cluster.Event, eff *effect) {
 		eff.unsafe = append(eff.unsafe, name)
 		t.coverage.add("unsafe:" + name)
 	}
-	if bug := t.moves.After(t.n, t.now, NodeTimeout, rd.Data); bug != "" {
+	if bug := t.watch.After(t.n, t.now, NodeTimeout, rd.Data); bug != "" {
 		eff.unsafe = append(eff.unsafe, bug)
 	}
 	for _, r := range rd.Log {

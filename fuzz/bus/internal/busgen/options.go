@@ -1,7 +1,7 @@
 package busgen
 
 import (
-	"github.com/slotdiff/slotdiff/fuzz/internal/moves"
+	"github.com/slotdiff/slotdiff/fuzz/internal/avoided"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/guard"
@@ -75,7 +75,7 @@ func (o Options) Compose(met []int, ops []Op) *Episode {
 
 // bans reports whether no input of the episode may break a rule.
 func (o *Options) bans(rule string) bool {
-	if moves.IsBug(rule) {
+	if avoided.IsBug(rule) {
 		return !o.Solo && (o.Reference.Product == "" || bugs.Named(rule).Affects(o.Reference))
 	}
 	return !o.Solo || rule == foreignAddress || o.Detour.Rules[rule] || o.Untainted && o.Detour.Tainting[rule]

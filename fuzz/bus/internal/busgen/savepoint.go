@@ -47,7 +47,7 @@ func (t *model) clone() *model {
 	k.rand = new(rand.PCG)
 	*k.rand = *t.rand
 	k.n = t.n.Clone(k.rand)
-	k.moves = t.moves.Clone()
+	k.watch = t.watch.Clone()
 	k.coverage = Coverage{}
 	k.dials = maps.Clone(t.dials)
 	k.sent = slices.Clone(t.sent)

@@ -1,10 +1,4 @@
-// Package moves recognizes the inputs at which the bundled node's core recovers after a peer has moved to another address, while Redis does not
-// recover. The table of known bugs has a row for each kind of such input. From such an input on, the core no longer predicts a server with that bug,
-// so fuzzers hold the input back.
-//
-// Invariant: a [Watch] checks the conditions of each row itself, and does not ask the core whether it has recovered. A core that departs from Redis
-// under other conditions is therefore still compared.
-package moves
+package avoided
 
 import (
 	"slices"
@@ -14,14 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// IsBug reports whether name is that of a bug which a [Watch] reports.
-func IsBug(name string) bool {
-	return name == bugs.EpochOfAnotherNode || name == bugs.LostAddressStaysLost || name == bugs.ReplicaKeepsOldAddress
-}
-
-// Watch observes one instance of the bundled node's core from its start, to notice when it recovers from a peer's change of address and Redis would
-// not.
-type Watch struct {
+// moves notices when the core recovers from a peer's change of address and Redis would not.
+type moves struct {
 	lost []lostNode
 	// follows is the address that replication dials. It is zero on a master.
 	follows cluster.Follow
@@ -43,9 +31,7 @@ type lostNode struct {
 	borrowed uint64
 }
 
-// Start returns the watch of a new core.
-func Start(core *cluster.Node, now cluster.Time) *Watch {
-	w := &Watch{}
+func watchMoves(core *cluster.Node, now cluster.Time) (w moves) {
 	for p := range core.Sights() {
 		if p.Flags.Has(bus.FlagNoAddr) {
 			w.lost = append(w.lost, lostNode{id: p.ID, since: now})
@@ -54,15 +40,7 @@ func Start(core *cluster.Node, now cluster.Time) *Watch {
 	return w
 }
 
-// Clone returns the watch for a clone of the core.
-func (w *Watch) Clone() *Watch {
-	c := *w
-	c.lost = slices.Clone(w.lost)
-	return &c
-}
-
-// Before must be called before the core processes an event.
-func (w *Watch) Before(core *cluster.Node, now cluster.Time, ev cluster.Event) {
+func (w *moves) before(core *cluster.Node, now cluster.Time, ev cluster.Event) {
 	w.from, w.masterAnswers = bus.ID{}, false
 	for i, l := range w.lost {
 		if p, _ := core.See(l.id); p.ConfigEpoch != l.borrowed {
@@ -94,9 +72,7 @@ func (w *Watch) Before(core *cluster.Node, now cluster.Time, ev cluster.Event) {
 	}
 }
 
-// After must be called with the effects of the event that was given to [Watch.Before]. It returns the name of the bug that Redis would show at the
-// event, or "".
-func (w *Watch) After(core *cluster.Node, now, nodeTimeout cluster.Time, effects []cluster.DataOp) (bug string) {
+func (w *moves) after(core *cluster.Node, now, nodeTimeout cluster.Time, effects []cluster.DataOp) (bug string) {
 	for _, op := range effects {
 		switch op := op.(type) {
 		case cluster.Follow:
