@@ -12,6 +12,7 @@
 //   - With repl-diskless-sync no, the RDB file is still written straight to the socket if the replica supports that. Replicas that have
 //     waited together get a transfer each, and repl-diskless-load keeps the old keys until the new ones are loaded.
 //   - CLUSTER RESET of a replica also logs FLUSHALL, so that its keys do not return from the append-only file.
+//   - CLUSTER SETSLOT syncs nodes.conf, so each call waits for the disk.
 //   - The lock on nodes.conf moves to each new file. Redis loses it when the file is first replaced.
 //   - While it loads, the node also refuses most of DEBUG, which could overwrite the files with incomplete data.
 //   - In a slot migration, the node answers a command that comes before the RDB transfer, and cancels the import if the source sends a
@@ -30,6 +31,8 @@
 //
 //   - The node refuses tls-port, tls-cluster, tls-replication and a locale-collate other than byte order. With syslog-enabled, lines also
 //     go to its own log.
+//   - The default of bind is "127.0.0.1 -::1". As in Redis, CONFIG SET bind does not move the bus port.
+//   - For unixsocket, it replaces an old socket, but no other file.
 //   - After CONFIG SET port, it keeps announcing the bus port on which it listens.
 //   - It refuses DEBUG DICT-RESIZING 0, REPLY-COPY-AVOIDANCE 1 and ALLOCSIZE-SLOTS-ASSERT 1, and lists no module.
 //   - INFO shows 0 for forks, copy-on-write, defragmentation, I/O threads and Lua's heap. Only INFO keysizes has the memory histograms, and

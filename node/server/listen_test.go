@@ -4,8 +4,11 @@ package server
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
+	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"testing"
@@ -45,5 +48,28 @@ func TestListensOnLoopbackUnlessBound(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestUnixSocketReplacesOnlyASocket(t *testing.T) {
+	t.Parallel()
+	dir, err := os.MkdirTemp("", "unix") // the path of a socket must be short
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	stale, notes := filepath.Join(dir, "stale"), filepath.Join(dir, "notes")
+	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: stale})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.SetUnlinkOnClose(false)
+	if err := errors.Join(l.Close(), os.WriteFile(notes, []byte("mine"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	start(t, t.TempDir(), "--unixsocket", stale).expect("PING", "PONG")
+	launch(t, Main, t.TempDir(), "--unixsocket", notes).awaitLog("Failed opening Unix socket")
+	if text, err := os.ReadFile(notes); string(text) != "mine" {
+		t.Errorf("the file has %q (%v)", text, err)
 	}
 }

@@ -13,7 +13,9 @@ func (s *server) listenUnix() error {
 		return nil
 	}
 	path := s.inDir(name)
-	_ = os.Remove(path) // a stale socket from an earlier server
+	if old, err := os.Lstat(path); err == nil && old.Mode().Type() == os.ModeSocket { // Redis removes any file of that name
+		_ = os.Remove(path) // it is from an earlier server; if it stays, Listen fails
+	}
 	l, err := net.Listen("unix", path)
 	if err != nil {
 		s.log.warning("Failed opening Unix socket: %s: %s", "bind", listenCause(err))
