@@ -58,6 +58,17 @@ func TestOfficialImageBlamesNobody(t *testing.T) {
 	}
 }
 
+// The module is missing, so a server that is asked to load it does not start.
+func TestImageIsTestedWithItsModules(t *testing.T) {
+	t.Parallel()
+	image := enginetest.Official(t)
+	image.Name, image.Cmd = "team/server:1", []string{"redis-server", "--loadmodule", "/absent.so"}
+	code, out := withEngine(t, enginetest.Start(t, image), t.TempDir(), "run", "cluster/keyslot", "--oracle", "recorded", "--target", "container:"+image.Name)
+	if code == 0 || !strings.Contains(out, "/absent.so failed to load") {
+		t.Errorf("exit code %d\n%s", code, out)
+	}
+}
+
 func TestChildOfAWrapperBlamesNobody(t *testing.T) {
 	t.Parallel()
 	direct, wrapped := "cmd:"+shellquote.Join(oracletest.Binary(t).Argv...), redisWith(t, "id -u", "")

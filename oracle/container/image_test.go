@@ -59,6 +59,18 @@ func TestBypassed(t *testing.T) {
 	}
 }
 
+func TestModules(t *testing.T) {
+	for want, img := range map[string]image{
+		"[]": {entrypoint: []string{"docker-entrypoint.sh"}, cmd: []string{"redis-server", "--port", "1"}},
+		"[[loadmodule /a.so N 1] [loadmodule /b.so]]": {cmd: strings.Fields("redis-server --loadmodule /a.so N 1 --port 1 --loadmodule /b.so")},
+		"[[loadmodule /app/a.so]]":                    {cmd: []string{"/bin/sh", "-c", "redis-server --loadmodule a.so"}, workDir: "/app"},
+	} {
+		if got := fmt.Sprint(img.modules()); got != want {
+			t.Errorf("%+v: %s, want %s", img, got, want)
+		}
+	}
+}
+
 // A pull may take longer than the engine may be silent.
 func TestPull(t *testing.T) {
 	const silence = 300 * time.Millisecond

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -42,7 +43,7 @@ func (d *Driver) learn(ctx context.Context) error {
 	if d.id.Argv = []string{d.entry, "{conf}"}; d.custom() {
 		d.id.Argv = slices.Concat(d.image.entrypoint, d.cmd)
 	} else if own := d.image.bypassed(); own != "" && d.opt.Image != "" {
-		d.opt.Progress(fmt.Sprintf("%s: starting %s directly, without the image's entry point and command (%s) or the modules that they load; "+
+		d.opt.Progress(fmt.Sprintf("%s: starting %s directly, without the image's entry point and command (%s), apart from --loadmodule; "+
 			"to use them, write 'container:%s {conf}'", d.image.name, d.entry, own, d.opt.Image))
 	}
 	return nil
@@ -54,6 +55,23 @@ func (img image) bypassed() string {
 		return strings.Join(words, " ")
 	}
 	return ""
+}
+
+// modules returns a loadmodule directive for each --loadmodule that the image passes to its server. Without them, a server that is started
+// directly would not be the one that the image runs.
+func (img image) modules() (directives [][2]string) {
+	options := strings.Split(strings.Join(slices.Concat(img.entrypoint, img.cmd), " "), " --")
+	for _, option := range options[1:] {
+		module, ok := strings.CutPrefix(option, "loadmodule ")
+		if !ok {
+			continue
+		}
+		if !path.IsAbs(module) {
+			module = img.workDir + "/" + module // the server runs in the node's directory
+		}
+		directives = append(directives, [2]string{"loadmodule", module})
+	}
+	return directives
 }
 
 func (d *Driver) learnRedis(ctx context.Context) (info probe.Info, err error) {

@@ -69,11 +69,11 @@ func (n *node) prepare(spec oracle.NodeSpec) error {
 	if err := n.box.clear(); err != nil {
 		return err
 	}
-	logfile := n.box.inside + "/" + logName
-	if n.d.custom() {
-		logfile = ""
+	logfile, own := "", n.Own(n.box.inside)
+	if !n.d.custom() {
+		logfile, own = n.box.inside+"/"+logName, append(n.d.image.modules(), own...)
 	}
-	return n.Populate(n.box.dir, spec, n.box.conf, n.d.defaults.Conf(n.Port, n.box.inside, logfile, n.Own(n.box.inside)), logName)
+	return n.Populate(n.box.dir, spec, n.box.conf, n.d.defaults.Conf(n.Port, n.box.inside, logfile, own), logName)
 }
 
 // occupy runs the node in an idle server's box if one still works, and otherwise in a new one.
