@@ -9,13 +9,14 @@ func (n *Node) becomeReplicaOf(p *peer) {
 		n.unsafe(UnsafeOwnMaster, "not following %s with %d slots of my own", p.id, n.myself.numSlots)
 		return
 	}
+	// A former master keeps its offset, as in Redis. It has never seen a master, so its data is too old for an election.
+	changesShard := n.myself.isReplica() && n.myself.shardID != p.shardID
 	if n.myself.isMaster() {
 		n.setFlags(n.myself, flagReplica, flagMaster|flagMigrateTo)
 		n.closeSlots()
 	} else if n.myself.master != nil {
 		n.removeReplica(n.myself.master, n.myself)
 	}
-	changesShard := n.myself.shardID != p.shardID
 	n.setMaster(n.myself, p)
 	n.orphans.stale = true
 	n.updateShard(n.myself, p.shardID)

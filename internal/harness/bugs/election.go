@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // standsAgain reports whether a node gets the votes of two puppets, may be replaced by a puppet, and then has a reason for another election.
@@ -45,10 +46,20 @@ func failsOverDuringScript(steps []*scenario.Step) bool {
 	return false
 }
 
-// changesMaster reports whether a node that CLUSTER REPLICATE has given one master gets another in that way.
+var (
+	ownMaster = lazyre.New(`(?m) myself,slave\S* (\S+)`)
+	// givesOffset matches a scripted master's answer to PSYNC.
+	givesOffset = inOrder(`answer .*\+(FULLRESYNC|CONTINUE)`)
+)
+
+// changesMaster reports whether CLUSTER REPLICATE gives a replica another master. The master in a nodes.conf is a puppet, so it counts only
+// if it sends data.
 func changesMaster(steps []*scenario.Step) bool {
 	masters := map[string]string{}
 	for _, st := range steps {
+		if m := ownMaster.FindStringSubmatch(strings.Join(st.Input, "\n")); m != nil && st.Actor == "node" && givesOffset(steps) {
+			masters[strings.Fields(wordsOf(st))[0]] = strings.ToUpper(m[1])
+		}
 		master, replicates := strings.CutPrefix(strings.ToUpper(strings.TrimPrefix(wordsOf(st), "send ")), "CLUSTER REPLICATE ")
 		if !replicates || len(st.Expect) > 0 && strings.HasPrefix(st.Expect[0], "-") {
 			continue

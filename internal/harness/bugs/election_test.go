@@ -27,3 +27,22 @@ func TestOnlyASecondCandidacyIsHeldBack(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAReplicaThatMayHaveAnOffsetIsHeldBack(t *testing.T) {
+	const replica, synced = "node a\n1 :0@0 myself,slave $p.id 0 0 1 connected;", `p/m answer "+FULLRESYNC 9 7";`
+	for steps, want := range map[string]bool{
+		replica + synced + "a CLUSTER REPLICATE $q.id;":                      true,
+		replica + synced + "a CLUSTER REPLICATE $p.id;":                      false,
+		replica + "a CLUSTER REPLICATE $q.id;":                               false,
+		"node a;a CLUSTER REPLICATE $p.id;a/c CLUSTER REPLICATE $q.id;":      true,
+		"node a;node b;a CLUSTER REPLICATE $p.id;b CLUSTER REPLICATE $q.id;": false,
+	} {
+		c, err := scenario.Parse("own.case", []byte(strings.ReplaceAll("puppet p;puppet q;"+steps, ";", "\n----\nok\n\n")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := changesMaster(c.StepList()); got != want {
+			t.Errorf("%s: %t", steps, got)
+		}
+	}
+}

@@ -70,8 +70,9 @@ func TestNodeDiffersAsTheTableSays(t *testing.T) {
 func checkDifference(t *testing.T, b *bugs.Bug, r *verdict.Result) {
 	t.Helper()
 	var causes []string
+	end := r.Steps[len(r.Steps)-max(1, len(b.Differs))].Line // each cause has one of the last steps
 	for _, v := range r.Causes {
-		if strings.Contains(v.Known, b.Name) && v.Line == r.Steps[len(r.Steps)-1].Line {
+		if strings.Contains(v.Known, b.Name) && v.Line >= end {
 			causes = append(causes, v.Key)
 		}
 	}
@@ -81,7 +82,7 @@ func checkDifference(t *testing.T, b *bugs.Bug, r *verdict.Result) {
 		want = nil
 	}
 	if !passes || len(causes) != len(r.Causes) || !slices.Equal(causes, want) {
-		t.Errorf("%s: %s (%s), %+v; want only the causes %q, in the last step", r.Case, r.Verdict, r.Cause, r.Causes, want)
+		t.Errorf("%s: %s (%s), %+v; want only the causes %q, in the last steps", r.Case, r.Verdict, r.Cause, r.Causes, want)
 		return
 	}
 	if below(b.Case, "fixtures/unreplicated") { // such a case ends with the same read on a master and on its replica
