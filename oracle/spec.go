@@ -68,7 +68,7 @@ func SpecForms() []SpecForm {
 		{"process[:PATH]", "the redis-server at PATH; without PATH the one found or provisioned here"},
 		{"PRODUCT@VERSION", "a release of redis, valkey or redict from a package, an image or its archive: redis@7.4"},
 		{"debian:PRODUCT[@VERSION]", "the same, from Debian's packages: debian:redis@8.6, debian:valkey@9"},
-		{"addr:HOST:PORT[,HOST:PORT...]", "running servers on loopback; slotdiff deletes their data"},
+		{"addr:HOST:PORT[,HOST:PORT...]", "empty, unused servers that run on loopback; slotdiff resets them"},
 		{"cmd:PROGRAM [ARG...]", "any server; ARG may use {port}, {busport}, {dir} and {conf}, else {conf} is appended"},
 		{"bundled", "slotdiff's own node"},
 		{"recorded[:SET]", "recorded answers: those in the cases, valkey-9.1 and the like, any, or a directory from record --answers"},

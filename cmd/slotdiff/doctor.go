@@ -29,7 +29,7 @@ func doctorCommand() *cobra.Command {
 builds each kind of cluster that the test cases need. Prints which features the target has, which
 clusters it cannot form, how many cases can run, and the next command. It needs no Redis, compares
 nothing, and exits with 0 if the target could be probed. Like run, it resets a server that is given
-as addr:, and deletes its data.`,
+as addr:, and refuses one that is in use.`,
 		Example: `slotdiff doctor --target "cmd:./my-server --port {port}"`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {

@@ -27,9 +27,13 @@ type Addresses struct {
 	id   oracle.Identity
 	caps oracle.Capabilities
 
-	mu   sync.Mutex
-	free []netip.AddrPort
-	used map[*node]struct{}
+	// fixed has the servers whose topology is the user's and cannot be changed. They are only emptied.
+	fixed map[netip.AddrPort]bool
+
+	mu      sync.Mutex
+	free    []netip.AddrPort
+	used    map[*node]struct{}
+	claimed map[netip.AddrPort]bool
 }
 
 var (
@@ -37,10 +41,11 @@ var (
 	_ oracle.Limited = (*Addresses)(nil)
 )
 
-// Open checks that each address answers PING and holds no
-// keys. All must be the same product and version.
+// Open checks that each address answers PING, holds no keys and is not in use. All must be the same product and version.
 func Open(ctx context.Context, addrs []netip.AddrPort) (*Addresses, error) {
-	d := &Addresses{used: map[*node]struct{}{}, caps: oracle.CapDebug | oracle.CapConf}
+	d := &Addresses{
+		used: map[*node]struct{}{}, fixed: map[netip.AddrPort]bool{}, claimed: map[netip.AddrPort]bool{}, caps: oracle.CapDebug | oracle.CapConf,
+	}
 	if len(addrs) == 0 {
 		return nil, errors.New("no server address given")
 	}
@@ -55,6 +60,9 @@ func Open(ctx context.Context, addrs []netip.AddrPort) (*Addresses, error) {
 			return nil, fmt.Errorf("address %s: given twice", a)
 		}
 		id, caps, err := survey(ctx, a)
+		if err == nil {
+			d.fixed[a], err = checkUnused(ctx, a, addrs)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("address %s: %w", a, err)
 		}
@@ -162,7 +170,7 @@ func (d *Addresses) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Nod
 	}
 	n := &node{d: d, name: spec.Name, addr: d.free[0], done: make(chan struct{}), stop: make(chan struct{})}
 	d.free = d.free[1:]
-	d.used[n] = struct{}{}
+	d.used[n], d.claimed[n.addr] = struct{}{}, !d.fixed[n.addr]
 	d.mu.Unlock()
 	if err := n.prepare(ctx, spec); err != nil {
 		return nil, errors.Join(err, n.Stop())
@@ -178,9 +186,22 @@ func (d *Addresses) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Nod
 func (d *Addresses) Close() error {
 	d.mu.Lock()
 	left := slices.Collect(maps.Keys(d.used))
+	claimed := maps.Clone(d.claimed)
+	clear(d.claimed)
 	d.mu.Unlock()
-	return launch.EndAll(left, (*node).Stop)
+	err := launch.EndAll(left, (*node).Stop)
+	ctx, cancel := context.WithTimeout(context.Background(), resetTime)
+	defer cancel()
+	for a, isClaimed := range claimed {
+		if isClaimed {
+			release(ctx, a)
+		}
+	}
+	return err
 }
+
+// resetTime bounds the commands that give a server back.
+const resetTime = 5 * time.Second
 
 type node struct {
 	d    *Addresses
@@ -201,9 +222,10 @@ type node struct {
 
 func (n *node) prepare(ctx context.Context, spec oracle.NodeSpec) error {
 	fail := func(cause error) error {
-		return &oracle.StartError{Node: n.name, Stage: "reset", Cause: cause, Addr: n.addr}
+		// The error has no Addr, which would blame the server: the case has sent it nothing yet.
+		return &oracle.StartError{Node: n.name, Stage: "reset", Cause: fmt.Errorf("%w; restart the server at %s with no data", cause, n.addr)}
 	}
-	ctl, err := takeOver(ctx, n.addr)
+	ctl, err := takeOver(ctx, n.addr, n.d.fixed[n.addr])
 	if err != nil {
 		return fail(err)
 	}
@@ -211,6 +233,8 @@ func (n *node) prepare(ctx context.Context, spec oracle.NodeSpec) error {
 	if err := ctl.wipe(ctx); err != nil {
 		return fail(err)
 	}
+	n.claim(ctx)
+	ctl.resetStats(ctx)
 	for _, d := range spec.Directives {
 		if !ctl.hasDirective(d[0]) {
 			return n.d.need(oracle.CapConf, fmt.Sprintf("the server has no directive %s", d[0]))
@@ -221,6 +245,13 @@ func (n *node) prepare(ctx context.Context, spec oracle.NodeSpec) error {
 	}
 	n.bus = netip.AddrPortFrom(n.addr.Addr(), busPort(ctl.clusterNodes(ctx), n.addr.Port()))
 	return nil
+}
+
+// claim records that whatever topology the server gets is slotdiff's. A reset or a topology hook gives it a new id, so it is claimed anew after each.
+func (n *node) claim(ctx context.Context) {
+	if !n.d.fixed[n.addr] {
+		claim(ctx, n.addr)
+	}
 }
 
 // ownBusPort captures the port after the "@" in the myself line of CLUSTER NODES.
@@ -294,10 +325,11 @@ func (n *node) Stop() error {
 	n.stopOnce.Do(func() {
 		close(n.stop)
 		n.watching.Wait()
-		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), resetTime)
 		defer cancel()
 		if n.ctl != nil && n.Err() == nil {
-			n.stopErr = n.ctl.giveBack(ctx, n.addr)
+			n.stopErr = n.ctl.giveBack(ctx)
+			n.claim(ctx)
 			if n.stopErr != nil {
 				n.stopErr = fmt.Errorf("node %s: reset %s: %w", n.name, n.addr, n.stopErr)
 			}

@@ -1,8 +1,9 @@
 // Package external (not meant for import) runs any other server: a user's command line, or servers that are already running and are reached by
 // address. A [Pool] resets and reuses the servers of another driver in the same way.
 //
-// It rejects addresses that are not on loopback, and servers that hold keys when a run begins, because slotdiff empties the servers it
-// tests. For a server reached by address it claims only the capabilities that work, so cases that need more are skipped.
+// slotdiff empties and resets the servers it tests. So this package rejects an address that is not on loopback, and a server that holds keys or is
+// part of a topology that slotdiff has not made. For a server reached by address it claims only the capabilities that work, so cases that need more are
+// skipped.
 package external
 
 import (

@@ -25,15 +25,18 @@ type controller interface {
 	// clusterNodes returns the reply to CLUSTER NODES, or "" if the command fails.
 	clusterNodes(ctx context.Context) string
 	wipe(ctx context.Context) error
+	resetStats(ctx context.Context)
 	reset(ctx context.Context) error
 	rejoin(stop <-chan struct{})
-	giveBack(ctx context.Context, addr netip.AddrPort) error
+	giveBack(ctx context.Context) error
 	close() error
 }
 
 // control is a connection that stays open while a case runs on an external server, with a copy of the settings that the case may change. A
 // case may set a password or revoke permissions, after which only an existing connection works.
 type control struct {
+	addr   netip.AddrPort
+	fixed  bool // the server's topology must stay as it is
 	tls    *transport.TLS
 	client *redis.Client
 	conn   *redis.Conn
@@ -41,8 +44,8 @@ type control struct {
 	users  []string          // ACL LIST; nil if the server has no ACLs
 }
 
-func takeOver(ctx context.Context, addr netip.AddrPort) (controller, error) {
-	c := &control{tls: transport.In(ctx), client: probe.ClientOver(transport.In(ctx), addr)}
+func takeOver(ctx context.Context, addr netip.AddrPort, fixed bool) (controller, error) {
+	c := &control{addr: addr, fixed: fixed, tls: transport.In(ctx), client: probe.ClientOver(transport.In(ctx), addr)}
 	c.conn = c.client.Conn()
 	var err error
 	if c.config, err = c.conn.ConfigGet(ctx, "*").Result(); err != nil && !refused(err) {
@@ -74,13 +77,18 @@ func (c *control) clusterNodes(ctx context.Context) string { return c.conn.Clust
 func (c *control) close() error { return errors.Join(c.conn.Close(), c.client.Close()) }
 
 // giveBack resets the server and closes the connection.
-func (c *control) giveBack(ctx context.Context, addr netip.AddrPort) error {
-	if c.ping(ctx) != nil { // the case closed it; a new connection may still work
+func (c *control) giveBack(ctx context.Context) error {
+	c.reconnect(ctx)
+	return errors.Join(c.reset(ctx), c.close())
+}
+
+// reconnect replaces the connection if it no longer works. A case may have closed it, and go-redis gives it up after a replica's -READONLY.
+func (c *control) reconnect(ctx context.Context) {
+	if c.ping(ctx) != nil {
 		_ = c.close() // it is broken
-		c.client = probe.ClientOver(c.tls, addr)
+		c.client = probe.ClientOver(c.tls, c.addr)
 		c.conn = c.client.Conn()
 	}
-	return errors.Join(c.reset(ctx), c.close())
 }
 
 // reset restores the server. Users and directives come first, because it may reject the other commands until then.
@@ -134,7 +142,7 @@ func (c *control) restoreConfig(ctx context.Context) error {
 	}
 	var errs []error
 	for name, value := range c.config {
-		if now[name] == value {
+		if now[name] == value || name == "replicaof" || name == "slaveof" { // these two cannot be set, and wipe ends a replication
 			continue
 		}
 		if err := c.setDirective(ctx, name, value); err != nil {
@@ -146,23 +154,63 @@ func (c *control) restoreConfig(ctx context.Context) error {
 
 // wipe empties a server and, if it has CLUSTER RESET, makes it a single-node cluster that is as close to new as a running server can be.
 func (c *control) wipe(ctx context.Context) error {
-	// A replica rejects a flush, and a master with keys rejects a reset.
-	if err := flush(ctx, c.conn); err != nil && !refused(err) {
-		return err
+	err := c.empty(ctx)
+	if err != nil && ctx.Err() == nil { // a peer may have made the server a replica meanwhile
+		c.reconnect(ctx)
+		err = c.empty(ctx)
 	}
-	if err := c.conn.Do(ctx, "CLUSTER", "RESET", "HARD").Err(); err != nil && (!refused(err) || !lacksCommand.MatchString(err.Error())) {
-		return fmt.Errorf("CLUSTER RESET HARD: %w", err)
-	}
-	if err := flush(ctx, c.conn); err != nil {
+	if err != nil {
 		return err
 	}
 	// The rest makes the server look new; errors from servers that lack the commands are ignored. Changing the announced address makes
-	// Redis forget the one that it learned from its peers, and RESETSTAT clears its packet counters.
-	announced := c.conn.ConfigGet(ctx, "cluster-announce-ip").Val()["cluster-announce-ip"]
-	c.conn.ConfigSet(ctx, "cluster-announce-ip", "127.0.0.1")
-	c.conn.ConfigSet(ctx, "cluster-announce-ip", announced)
-	c.conn.ConfigResetStat(ctx)
+	// Redis forget the one that it learned from its peers.
+	c.conn.FunctionFlush(ctx)
+	if !c.fixed {
+		announced := c.conn.ConfigGet(ctx, "cluster-announce-ip").Val()["cluster-announce-ip"]
+		c.conn.ConfigSet(ctx, "cluster-announce-ip", "127.0.0.1")
+		c.conn.ConfigSet(ctx, "cluster-announce-ip", announced)
+	}
+	c.resetStats(ctx)
 	return nil
+}
+
+// resetStats clears the counters of commands and packets, if the server can.
+func (c *control) resetStats(ctx context.Context) { c.conn.ConfigResetStat(ctx) }
+
+// empty deletes a server's keys and its topology. A replica rejects a flush, and a master with keys rejects a reset, so the role decides the order.
+func (c *control) empty(ctx context.Context) error {
+	if !c.isReplica(ctx) {
+		if err := flush(ctx, c.conn); err != nil && !refused(err) {
+			return err
+		}
+		c.reconnect(ctx)
+	} else if c.fixed {
+		return nil // it is emptied with its master
+	}
+	if !c.fixed {
+		if err := c.leave(ctx); err != nil {
+			return err
+		}
+	}
+	return flush(ctx, c.conn)
+}
+
+// leave makes a server forget the other nodes and its slots, with the commands that it has.
+func (c *control) leave(ctx context.Context) error {
+	if err := c.conn.Do(ctx, "CLUSTER", "RESET", "HARD").Err(); err != nil && (!refused(err) || !lacksCommand.MatchString(err.Error())) {
+		return fmt.Errorf("CLUSTER RESET HARD: %w", err)
+	}
+	if !c.isReplica(ctx) {
+		return nil
+	}
+	if err := c.conn.Do(ctx, "REPLICAOF", "NO", "ONE").Err(); err != nil {
+		return fmt.Errorf("REPLICAOF NO ONE: %w", err)
+	}
+	return nil
+}
+
+func (c *control) isReplica(ctx context.Context) bool {
+	return isReplica(c.conn.Info(ctx, "replication").Val())
 }
 
 // lacksCommand matches the errors of a server that does not have a command. Any other error means that the command failed.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -67,7 +66,7 @@ func (p *Pool) take(ctx context.Context, name string) (s *pooled, used bool, err
 	if err != nil {
 		return nil, false, err
 	}
-	ctl, err := takeOver(ctx, n.Addr())
+	ctl, err := takeOver(ctx, n.Addr(), false)
 	if err != nil {
 		return nil, false, errors.Join(err, n.Stop())
 	}
@@ -76,7 +75,7 @@ func (p *Pool) take(ctx context.Context, name string) (s *pooled, used bool, err
 
 // put resets a server and keeps it. It stops one that cannot be reset or is not needed.
 func (p *Pool) put(s *pooled) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), resetTime)
 	defer cancel()
 	if len(p.idle) < maxIdle && s.ctl.ping(ctx) == nil && s.ctl.reset(ctx) == nil {
 		select {
