@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/importer"
 	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	sessions "github.com/slotdiff/slotdiff/internal/app/session"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 func importCommand() *cobra.Command {
@@ -122,11 +123,10 @@ func openImport(cmd *cobra.Command, name string) (input, error) {
 }
 
 func writeCase(name string, text []byte, force bool) error {
-	mode := os.O_EXCL
 	if force {
-		mode = os.O_TRUNC
+		return fileutil.Rewrite(name, text)
 	}
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|mode, 0o644)
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%s exists; use another name, or --force to replace it", name)
 	}

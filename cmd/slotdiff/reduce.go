@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/running"
 	"github.com/slotdiff/slotdiff/internal/app/selection"
 	"github.com/slotdiff/slotdiff/internal/app/servers"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -76,32 +76,46 @@ needs no reference.`,
 	featureFlags(f, &opt.Rules)
 	newFlag(f, &opt.Rules)
 	alias(f, "budget", "max-time")
-	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case)")
+	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case, which must not exist)")
 	return clockFlag(tlsFlag(allowNet(completeFlags(cmd))))
 }
 
 func reduceCase(ctx context.Context, o running.Options, c *scenario.Case, budget time.Duration, output string) (err error) {
+	stem := strings.TrimSuffix(c.Path, scenario.Ext)
+	if !c.Loose {
+		stem = strings.ReplaceAll(c.Name(), "/", "_")
+	}
+	if output, err = reducedFile(output, stem, scenario.Ext); err != nil {
+		return err
+	}
 	sides, err := o.Servers.OpenForFuzzing(ctx, o.Rules, !c.Header.TargetOnly, o.Output.Status())
 	if err != nil {
 		return fmt.Errorf("reduce: %w", err)
 	}
 	defer func() { err = errors.Join(err, sides.Close()) }()
-	if output == "" {
-		output = strings.TrimSuffix(c.Path, scenario.Ext) + ".reduced" + scenario.Ext
-		if !c.Loose {
-			output = strings.ReplaceAll(c.Name(), "/", "_") + ".reduced" + scenario.Ext
-		}
-	}
 	g, small, err := fuzzing.Reduce(ctx, sides, c, o.Seed, budget)
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(output, scenario.Format(small), 0o644); err != nil {
+	if err := fileutil.Rewrite(output, scenario.Format(small)); err != nil {
 		return fmt.Errorf("reduce: %w", err)
 	}
 	fmt.Fprintf(safetext.Writer{W: o.Output.Stdout}, "%s\n%s\nreproduced %d of %d\nwritten to %s\nreplay: %s\n",
 		g.Reduction, g.Cause, g.Confirmed, g.Times, output, replayOf(ctx, output, o))
 	return nil
+}
+
+// reducedFile returns the file to write: the one that the user has given, or else a new one next to the input. The user may have edited an earlier
+// result, so only --output replaces it.
+func reducedFile(given, stem, ext string) (string, error) {
+	if given != "" {
+		return given, nil
+	}
+	file := stem + ".reduced" + ext
+	if _, err := os.Lstat(file); err == nil {
+		return "", fmt.Errorf("reduce: %s exists; to replace it, name it with --output", file)
+	}
+	return file, nil
 }
 
 // reduceSaved reduces a saved trace or schedule, as long as it still shows the bug that it was saved for.
@@ -112,7 +126,10 @@ func reduceSaved(from *cobra.Command, o running.Options, in *replay.Saved, budge
 		}
 	}
 	ext := string(in.Bug.Kind)
-	output = cmp.Or(output, strings.TrimSuffix(in.File, ext)+".reduced"+ext)
+	output, err := reducedFile(output, strings.TrimSuffix(in.File, ext), ext)
+	if err != nil {
+		return err
+	}
 	in.First = func(ctx context.Context, target *bugs.Target) (done bool, _ error) {
 		report, err := target.Reduce(ctx, in.Bug, budget, output)
 		if err != nil {

@@ -1,14 +1,13 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 func reportCommand() *cobra.Command {
@@ -24,8 +23,11 @@ func reportCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			file := cmp.Or(out, filepath.Join(args[0], "report.html"))
-			if err := os.WriteFile(file, html, 0o644); err != nil {
+			file, write := out, fileutil.Rewrite
+			if out == "" {
+				file, write = filepath.Join(args[0], "report.html"), fileutil.Replace
+			}
+			if err := write(file, html); err != nil {
 				return fmt.Errorf("report: %w", err)
 			}
 			fmt.Fprintln(cmd.OutOrStdout(), file)

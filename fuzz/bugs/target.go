@@ -1,7 +1,7 @@
 package bugs
 
 import (
-	"cmp"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 // Target runs reproducers on the server under test.
@@ -68,10 +69,7 @@ func (t *Target) Reduce(ctx context.Context, b *Bug, budget time.Duration, outpu
 	if small == nil {
 		return "", errors.Join(ctx.Err(), fmt.Errorf("nothing smaller fails reliably with %q; try a longer --max-time", seen.Shown.Title))
 	}
-	err, written := os.WriteFile(output, small.Text, 0o644), output
-	if script := output + ".py"; small.Script != nil {
-		err, written = cmp.Or(err, os.WriteFile(script, small.Script, 0o644)), output+" and "+script
-	}
+	written, err := writeReduced(output, small.Text, small.Script)
 	if err != nil {
 		return "", err
 	}
@@ -81,4 +79,25 @@ func (t *Target) Reduce(ctx context.Context, b *Bug, budget time.Duration, outpu
 	}
 	return fmt.Sprintf("reduced from %d steps to %d%s\n%s\nreproduced in %d of %d runs\nwritten to %s",
 		b.record.Steps, small.Steps, ending, small.Title, small.Hits, small.Runs, written), nil
+}
+
+// writeReduced writes a reduced input and its script, which may be nil, and returns their names. The user has named only the input's file, so the script
+// takes the place of nothing but an earlier script.
+func writeReduced(output string, text, script []byte) (written string, err error) {
+	if err := fileutil.Rewrite(output, text); err != nil || script == nil {
+		return output, err
+	}
+	file := output + ".py"
+	if old, _ := os.ReadFile(file); bytes.HasPrefix(old, usageOf(script)) { // it is mostly missing
+		err = fileutil.Replace(file, script)
+	} else {
+		file, err = fileutil.Add(output, ".py", script)
+	}
+	return output + " and " + file, err
+}
+
+// usageOf returns the first two lines of a script, which are the same in all that slotdiff writes.
+func usageOf(script []byte) []byte {
+	lines := bytes.SplitAfterN(script, []byte("\n"), 3)
+	return bytes.Join(lines[:min(2, len(lines))], nil)
 }

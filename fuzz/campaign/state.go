@@ -155,6 +155,9 @@ func readState(path string) (dir string, s *State, err error) {
 	if dir, err = filepath.EvalSymlinks(dir); err != nil {
 		return "", nil, fmt.Errorf("resume: %w", err)
 	}
+	if err := fileutil.CheckContained(dir); err != nil {
+		return "", nil, fmt.Errorf("resume: %w", err)
+	}
 	s = &State{Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}}}
 	if err := readJSON(filepath.Join(dir, stateFile), s, &s.SchemaVersion); err != nil {
 		return "", nil, fmt.Errorf("resume: %w", err)
@@ -191,6 +194,9 @@ func writeJSON(path string, v any) error {
 
 // newDir creates a campaign's directory and links root/latest to it. If the name is taken, it appends a number.
 func newDir(root, engine string, now time.Time) (string, error) {
+	if err := fileutil.CheckLatest(root); err != nil {
+		return "", fmt.Errorf("campaign: %w", err)
+	}
 	base := filepath.Join(root, now.UTC().Format("20060102T150405Z")+"-"+engine)
 	dir, err := base, os.MkdirAll(root, 0o755)
 	for n := 2; err == nil; n++ {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -90,6 +91,9 @@ func openTurns(engines []string, opts *Options) (dir string, all []*participant,
 		var earlier []os.DirEntry
 		if earlier, err = os.ReadDir(filepath.Join(dir, enginesDir)); err != nil {
 			return "", nil, fmt.Errorf("resume: %s is not a campaign of several fuzzers; name its fuzzer, as in slotdiff fuzz bus --resume", dir)
+		}
+		if err := fileutil.CheckContained(dir); err != nil {
+			return "", nil, fmt.Errorf("resume: %w", err)
 		}
 		for _, e := range earlier {
 			if e.IsDir() && !slices.Contains(engines, e.Name()) {

@@ -5,6 +5,7 @@
 package corpus
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
@@ -25,6 +26,8 @@ type Entry struct {
 	Case   *scenario.Case
 	Tokens []string // sorted
 	Size   int      // bytes of the text
+
+	isLink bool
 }
 
 // mark begins the comment lines that hold an entry's tokens.
@@ -54,21 +57,22 @@ func New(c *scenario.Case, tokens []string) (*Entry, error) {
 
 // Read reads a directory in name order. A missing directory is an empty corpus.
 func Read(dir string) ([]*Entry, error) {
-	files, err := filepath.Glob(filepath.Join(dir, "*"+scenario.Ext))
-	if err != nil {
-		return nil, fmt.Errorf("corpus: %w", err)
-	}
-	if _, err := os.Stat(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	files, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("corpus: %w", err)
 	}
 	var out []*Entry
 	for _, file := range files {
-		c, err := scenario.LoadFile(file)
+		name, isCase := strings.CutSuffix(file.Name(), scenario.Ext)
+		if !isCase {
+			continue
+		}
+		c, err := scenario.LoadFile(filepath.Join(dir, file.Name()))
 		if err != nil {
 			return nil, fmt.Errorf("corpus: %w", err)
 		}
 		c.Loose = true
-		e := &Entry{Name: strings.TrimSuffix(filepath.Base(file), scenario.Ext), Case: c, Size: len(scenario.Format(c))}
+		e := &Entry{Name: name, Case: c, Size: len(scenario.Format(c)), isLink: !file.Type().IsRegular()}
 		for _, l := range c.Comments {
 			if rest, ok := strings.CutPrefix(l, mark); ok {
 				e.Tokens = append(e.Tokens, strings.Fields(rest)...)
@@ -146,26 +150,30 @@ func Cover(entries []*Entry) (keep, rest []*Entry) {
 	return keep, left
 }
 
-// Minimize deletes the entries of a directory that Cover does not choose.
+// isGenerated reports whether an entry is as [New] has made it. A case that the user has written, renamed, edited or linked is not.
+func (e *Entry) isGenerated() bool {
+	made, err := New(e.Case, e.Tokens)
+	return err == nil && !e.isLink && made.Name == e.Name && bytes.Equal(scenario.Format(made.Case), scenario.Format(e.Case))
+}
+
+// Minimize deletes the entries of a directory that slotdiff has generated and that Cover does not choose. kept includes the user's own cases.
 func Minimize(dir string) (kept, deleted int, err error) {
 	entries, err := Read(dir)
 	if err != nil {
 		return 0, 0, err
 	}
-	keep, rest := Cover(entries)
+	_, rest := Cover(entries)
 	for _, e := range rest {
+		if !e.isGenerated() {
+			continue
+		}
 		if err := os.Remove(filepath.Join(dir, e.Name+scenario.Ext)); err != nil {
-			return len(keep), deleted, fmt.Errorf("corpus: %w", err)
+			return len(entries) - deleted, deleted, fmt.Errorf("corpus: %w", err)
 		}
 		deleted++
 	}
-	return len(keep), deleted, nil
+	return len(entries) - deleted, deleted, nil
 }
-
-// Minimise is the former name of [Minimize].
-//
-// Deprecated: use [Minimize].
-func Minimise(dir string) (kept, deleted int, err error) { return Minimize(dir) }
 
 // Digest identifies the cases that an engine is seeded with. Their order matters.
 func Digest(cases []*scenario.Case) string {

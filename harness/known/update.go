@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 // Update adds entries to a file, or creates it with head. The user's comments, reasons, order and line endings are kept. An expired entry
@@ -21,17 +21,11 @@ func Update(file, head string, entries []Difference, now time.Time) error {
 
 // edit changes the lines of a file, which is created with head if it does not exist.
 func edit(file, head string, change func(*Differences, *layout)) error {
-	if real, err := filepath.EvalSymlinks(file); err == nil {
-		file = real
-	}
-	mode := fs.FileMode(0o644)
 	saved, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		saved = []byte(head)
 	} else if err != nil {
 		return err
-	} else if st, err := os.Stat(file); err == nil {
-		mode = st.Mode().Perm()
 	}
 	text, form, err := textfile.Decode(saved)
 	if err != nil {
@@ -47,7 +41,7 @@ func edit(file, head string, change func(*Differences, *layout)) error {
 	if _, err := Read(file, text); err != nil {
 		return fmt.Errorf("the new entries would not load, so the file is unchanged: %w", err)
 	}
-	return replace(file, form.Encode(text), mode)
+	return fileutil.Rewrite(file, form.Encode(text))
 }
 
 // append adds entries at the end of the text.
@@ -85,18 +79,4 @@ func offered(lines []string, e Difference) bool {
 	return slices.ContainsFunc(lines, func(l string) bool {
 		return strings.HasPrefix(strings.TrimLeft(l, "# \t"), e.String())
 	})
-}
-
-// replace writes a file under another name first, so that a full disk or a kill leaves the old one.
-func replace(file string, data []byte, mode fs.FileMode) error {
-	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".new-")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name()) // fails harmlessly after the rename
-	_, err = f.Write(data)
-	if err := errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), file)
 }

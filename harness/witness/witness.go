@@ -216,7 +216,7 @@ func (s *Set) Save(dir string) error {
 		return err
 	}
 	for area, text := range s.format() {
-		if err := fileutil.Replace(filepath.Join(dir, area+Ext), []byte(text)); err != nil {
+		if err := fileutil.Rewrite(filepath.Join(dir, area+Ext), []byte(text)); err != nil {
 			return err
 		}
 	}

@@ -183,7 +183,13 @@ func (c *command) intercept(dir string) (err error) {
 // at returns the process to start for a node.
 func (c *command) at(place launch.Place) (*exec.Cmd, error) {
 	for _, name := range c.links {
-		if err := os.Symlink(filepath.Join(c.here, name), filepath.Join(place.Dir, name)); err != nil && !errors.Is(err, fs.ErrExist) {
+		file, link := filepath.Join(c.here, name), filepath.Join(place.Dir, name)
+		if to, _ := os.Readlink(link); to == file { // the node has run before
+			continue
+		}
+		if err := os.Symlink(file, link); errors.Is(err, fs.ErrExist) { // the command would run or read the case's file in place of the user's
+			return nil, fmt.Errorf("the node has a file %s of its own, which the command names too; write ./%[1]s in the command", name)
+		} else if err != nil {
 			return nil, err
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/calibrate/tape"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
@@ -40,6 +41,9 @@ func (e *engine) cacheIn(dir string) (err error) {
 	return os.MkdirAll(e.cacheDir, 0o755)
 }
 
+// digestName matches a result of [digest]. The cache lies next to the file of --record, so anything else in it may be the user's.
+var digestName = lazyre.New(`^[0-9a-f]{12}$`)
+
 // tracesDir returns the directory for the traces of this executable, and removes those of others.
 func (e *engine) tracesDir() (string, error) {
 	program, err := os.ReadFile(e.exe)
@@ -48,9 +52,9 @@ func (e *engine) tracesDir() (string, error) {
 	}
 	parent := filepath.Dir(e.cacheDir)
 	dir := filepath.Join(parent, digest(program))
-	list, err := filepath.Glob(filepath.Join(parent, "*"))
-	for _, old := range list {
-		if old != dir && old != e.cacheDir {
+	list, err := os.ReadDir(parent)
+	for _, entry := range list {
+		if old := filepath.Join(parent, entry.Name()); old != dir && entry.IsDir() && digestName.MatchString(entry.Name()) {
 			err = errors.Join(err, os.RemoveAll(old))
 		}
 	}

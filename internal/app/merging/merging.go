@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/exit"
 	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	"github.com/slotdiff/slotdiff/internal/app/selection"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -44,6 +45,11 @@ func Merge(o Options, roots []string) error {
 	dirs, err := evidence.FindRuns(roots...)
 	if err != nil {
 		return fmt.Errorf("merge: %w", err)
+	}
+	for _, dir := range dirs {
+		if err := fileutil.CheckContained(dir); err != nil {
+			return fmt.Errorf("merge: %w", err)
+		}
 	}
 	areCampaigns, defaultDir := slices.ContainsFunc(dirs, campaign.IsCampaign), evidence.DefaultDir
 	if areCampaigns {
@@ -139,6 +145,9 @@ func (o Options) end(sum *evidence.Summary, err error) error {
 func MergeBugs(into string, dirs []string, stdout io.Writer) error {
 	for _, dir := range dirs {
 		if _, err := os.ReadDir(dir); err != nil {
+			return fmt.Errorf("merge: %w", err)
+		}
+		if err := fileutil.CheckContained(dir); err != nil {
 			return fmt.Errorf("merge: %w", err)
 		}
 		if runs, _ := evidence.FindRuns(dir); runs != nil || bugs.IsFolder(dir) { // FindRuns fails if it finds no run, which is fine here

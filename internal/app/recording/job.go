@@ -104,7 +104,7 @@ func (j *Job) rewrite(ctx context.Context, c *scenario.Case) (changes string, ch
 		return "", nil, err
 	}
 	if changes = diff.Unified(file, file, lines(before), lines(after)); changes != "" && !j.DryRun {
-		if err := fileutil.Replace(file, after); err != nil {
+		if err := fileutil.Rewrite(file, after); err != nil {
 			return changes, nil, fmt.Errorf("record: %w", err)
 		}
 	}

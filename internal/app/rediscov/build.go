@@ -98,12 +98,21 @@ type Dir string
 // Server is the path of the executable.
 func (d Dir) Server() string { return filepath.Join(string(d), serverName) }
 
-// Install copies a build into the directory and resets the counters.
+// Install copies a build into the directory and resets the counters. It replaces only an earlier measurement, and never the user's own redis-server.
 func (d Dir) Install(build string) error {
+	names := append(withExtension(".gcno"), serverName, countersName)
+	present := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		_, err := os.Lstat(filepath.Join(string(d), name))
+		return err != nil
+	})
+	isMeasurement := slices.Contains(present, names[0]) && slices.Contains(present, countersName)
+	if len(present) > 0 && !isMeasurement {
+		return fmt.Errorf("%s has a %s that is not of an earlier measurement; name another directory", d, present[0])
+	}
 	if err := os.MkdirAll(string(d), 0o755); err != nil {
 		return err
 	}
-	for _, name := range append(withExtension(".gcno"), serverName, countersName) {
+	for _, name := range present {
 		if err := os.RemoveAll(filepath.Join(string(d), name)); err != nil {
 			return err
 		}

@@ -3,12 +3,11 @@ package replay
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
-	"strconv"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/selection"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 // This file turns the raw inputs of external fuzzers, such as the crash files of AFL++, into cases.
@@ -55,14 +54,11 @@ func (l *loader) ofInput(file string) (*scenario.Case, error) {
 
 func (l *loader) saveInput(file string, input []byte) (*scenario.Case, error) {
 	name := filepath.Base(file)
-	base := SafeName(name[:min(100, len(name))])
-	if _, taken := l.loaded.Inputs[base+scenario.Ext]; taken { // AFL++ instances reuse each other's file names
-		base += "-" + strconv.Itoa(len(l.loaded.Inputs))
-	}
-	l.loaded.Inputs[base+scenario.Ext] = Input{File: file, Size: len(input)}
-	saved := filepath.Join(l.Out, "inputs", base+scenario.Ext)
-	if err := errors.Join(os.MkdirAll(filepath.Dir(saved), 0o755), os.WriteFile(saved, InputCase(name, input), 0o644)); err != nil {
+	// AFL++ instances reuse each other's file names, so the name may get a number.
+	saved, err := fileutil.Add(filepath.Join(l.Out, "inputs", SafeName(name[:min(100, len(name))])), scenario.Ext, InputCase(name, input))
+	if err != nil {
 		return nil, fmt.Errorf("--out: %w", err)
 	}
+	l.loaded.Inputs[filepath.Base(saved)] = Input{File: file, Size: len(input)}
 	return selection.One("replay", saved)
 }

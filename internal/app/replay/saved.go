@@ -2,7 +2,6 @@ package replay
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster"
 	"github.com/slotdiff/slotdiff/fuzz/schedule"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
@@ -122,8 +122,10 @@ func FileOf(arg, dir string) (string, error) {
 		return arg, nil
 	}
 	text, err := os.ReadFile(arg)
-	copied := filepath.Join(dir, "inputs", SafeName(filepath.Base(arg))+scenario.Ext)
-	return copied, errors.Join(err, os.MkdirAll(filepath.Dir(copied), 0o755), os.WriteFile(copied, text, 0o644))
+	if err != nil {
+		return "", err
+	}
+	return fileutil.Add(filepath.Join(dir, "inputs", SafeName(filepath.Base(arg))), scenario.Ext, text)
 }
 
 var oddInName = lazyre.New(`[^\w-]+`)

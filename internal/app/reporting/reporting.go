@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/internal/app/exit"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -44,7 +45,10 @@ func (o Options) Prepare() error {
 	if o.Dir == "" {
 		return nil
 	}
-	return Writable("--out", o.Dir, true)
+	if err := Writable("--out", o.Dir, true); err != nil {
+		return err
+	}
+	return fileutil.CheckLatest(o.Dir)
 }
 
 // IsForGitHub reports whether the output has annotations for GitHub.

@@ -1,40 +1,13 @@
-// Package fileutil hashes files, makes cache directories, recognizes a checkout of slotdiff, and replaces files and links atomically.
-// It does not sync.
+// Package fileutil hashes files, finds the user's cache and state directories, recognizes a checkout of slotdiff, and writes files and links without
+// harm to what slotdiff has not made. Use [Rewrite] for a file that the user has named, and [Replace] for one of slotdiff's own.
 package fileutil
 
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"io"
 	"os"
-	"path/filepath"
 )
-
-// Replace writes a file under another name first, and then renames it.
-func Replace(file string, data []byte) error {
-	tmp := file + ".partial"
-	if err := os.WriteFile(tmp, data, 0o644); err != nil {
-		return err
-	}
-	return rename(tmp, file)
-}
-
-// PointLatest makes root/latest a link to the entry of root with that name.
-func PointLatest(root, name string) error {
-	tmp := filepath.Join(root, ".latest-"+name)
-	if err := os.Symlink(name, tmp); err != nil {
-		return err
-	}
-	return rename(tmp, filepath.Join(root, "latest"))
-}
-
-func rename(tmp, final string) error {
-	if err := os.Rename(tmp, final); err != nil {
-		return errors.Join(err, os.Remove(tmp))
-	}
-	return nil
-}
 
 // Sum returns the SHA-256 of a file in hex.
 func Sum(file string) (string, error) {
