@@ -75,8 +75,8 @@ func CheckDirectives(ds [][2]string) error {
 		switch {
 		case owned[name]:
 			return fmt.Errorf("directive %s: set by the driver, not by a case; remove it", d[0])
-		case d[0] == "" || strings.ContainsAny(d[0], " \t\r\n") || strings.ContainsAny(d[1], "\r\n"):
-			return fmt.Errorf("directive %q %q: want a name without spaces and a single-line value", d[0], d[1])
+		case d[0] == "" || strings.ContainsAny(d[0], " \t\r\n\v\f\x00\"'") || strings.ContainsAny(d[1], "\r\n"):
+			return fmt.Errorf("directive %q %q: want a name without spaces or quotes, and a single-line value", d[0], d[1])
 		case name == "bind":
 			if err := checkBind(d[1]); err != nil {
 				return fmt.Errorf("directive bind: %w", err)

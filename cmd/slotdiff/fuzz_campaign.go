@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 
@@ -105,6 +106,7 @@ func garbageFlags(fl *pflag.FlagSet, o *fuzzing.Options) {
 // campaignOf adds to the options of a campaign what does not come from flag values, such as the command line and the output streams.
 func campaignOf(cmd *cobra.Command, o fuzzing.Options) fuzzing.Options {
 	o.Args, o.Output, o.TargetGiven = commandLine(), outputOf(cmd, o.Output), cmd.Flags().Changed("target")
+	o.Seal = cmp.Or(o.Seal, replay.SealOf(cmd.Flags())) // a turn of slotdiff fuzz has the seal of that command
 	o.ReplayOfBug = func(file string) string { return replayOfBug(cmd, o, file) }
 	return o
 }

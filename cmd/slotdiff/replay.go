@@ -18,7 +18,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 func replayCommand() *cobra.Command {
@@ -42,9 +41,9 @@ The arguments are one of:
   FOLDER        their crashing inputs, which are then grouped by cause
 
 Directories may have been moved or downloaded. A directory or a line also supplies the
-mode, seed, servers and baselines of its run, unless you give those flags. This starts the
-commands that the run recorded. For evidence that you do not trust, name its repro.case,
-which supplies no flags.
+mode, seed, servers and baselines of its run, unless you give those flags. A recorded command,
+image or hook is started only if you made that run on this machine. Otherwise replay prints
+the flags to pass, and exits with 3.
 
 An INPUT is sent to the target alone, first from an unknown node and then from a member of its
 cluster. The target must survive, keep answering and restart.
@@ -144,9 +143,13 @@ func (r *replayer) adopt(record replay.Record) error {
 		return err
 	}
 	flags := r.cmd.Flags()
+	recorded = notGiven(flags, recorded)
+	if err := replay.CheckAdoptable(recorded, record.Seal); err != nil {
+		return err
+	}
 	r.control = control && !flags.Changed("target")
 	words := []string{"replay", cmp.Or(record.File, record.Name)}
-	for _, f := range slices.DeleteFunc(recorded, func(f replay.Flag) bool { return flags.Changed(f.Name) }) {
+	for _, f := range recorded {
 		switch f.Name {
 		case "mode", "seed", "without", "topology-hook":
 		case "tls":
@@ -160,9 +163,6 @@ func (r *replayer) adopt(record replay.Record) error {
 			r.opt.Rules.AllowAdditions, words = true, append(words, "--"+f.Name)
 			continue
 		case "oracle", "target":
-			if spec, err := oracle.ParseSpec(f.Value); err == nil && spec.Kind == oracle.SpecAddr {
-				return fmt.Errorf("the run used --%s %s; pass that flag yourself, because slotdiff deletes the server's data", f.Name, f.Value)
-			}
 			r.adoptedServers = append(r.adoptedServers, "--"+f.Name)
 		case "baseline":
 			if !r.canAdoptBaseline(f.Value) {

@@ -19,7 +19,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	"github.com/slotdiff/slotdiff/internal/app/running"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // repeatedFlags are the flags that --failed takes over from the earlier run: those that say what is tested and how it is judged. The other flags
@@ -37,14 +36,15 @@ func adoptFailed(cmd *cobra.Command, args []string, opt *running.Options) (_ *ru
 	} else if f.Dir, err = lastRun(opt, flags.Changed("target")); err != nil {
 		return nil, err
 	}
-	recorded, err := flagsOfRun(f.Dir)
+	recorded, sealed, err := flagsOfRun(f.Dir)
 	if err != nil {
 		return nil, err
 	}
-	for _, r := range slices.DeleteFunc(recorded, func(r replay.Flag) bool { return flags.Changed(r.Name) || !slices.Contains(repeatedFlags, r.Name) }) {
-		if spec, err := oracle.ParseSpec(r.Value); err == nil && spec.Kind == oracle.SpecAddr {
-			return nil, fmt.Errorf("the run used --%s %s; pass that flag yourself, because slotdiff deletes the server's data", r.Name, r.Value)
-		}
+	recorded = slices.DeleteFunc(notGiven(flags, recorded), func(r replay.Flag) bool { return !slices.Contains(repeatedFlags, r.Name) })
+	if err := replay.CheckAdoptable(recorded, sealed); err != nil {
+		return nil, fmt.Errorf("%s: %w", f.Dir, err)
+	}
+	for _, r := range recorded {
 		if err := flags.Set(r.Name, r.Value); err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Dir, err)
 		}
@@ -73,7 +73,7 @@ func lastRun(opt *running.Options, sameTarget bool) (string, error) {
 	}
 	for _, e := range slices.Backward(entries) {
 		dir := filepath.Join(opt.Output.Dir, e.Name())
-		flags, err := flagsOfRun(dir)
+		flags, _, err := flagsOfRun(dir)
 		target := defaultTarget
 		for _, f := range flags {
 			if f.Name == "target" {
@@ -87,24 +87,24 @@ func lastRun(opt *running.Options, sameTarget bool) (string, error) {
 	return "", fmt.Errorf("%s has no earlier run of this target; name the directory of a run, or give its --out", opt.Output.Dir)
 }
 
-// flagsOfRun returns the flags with which the run in a directory was started.
-func flagsOfRun(dir string) (flags []replay.Flag, err error) {
+// flagsOfRun returns the flags with which the run in a directory was started, and the seal of its programs.
+func flagsOfRun(dir string) (flags []replay.Flag, sealed string, err error) {
 	file := filepath.Join(dir, "env.json")
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	var env evidence.Env
 	if err := json.Unmarshal(text, &env); err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
+		return nil, "", fmt.Errorf("%s: %w", file, err)
 	}
 	cmd, args, err := root().Find(env.Args)
 	if err != nil || cmd.Name() != "run" {
-		return nil, fmt.Errorf("%s was not written by slotdiff run", dir)
+		return nil, "", fmt.Errorf("%s was not written by slotdiff run", dir)
 	}
 	err = cmd.Flags().ParseAll(args, func(f *pflag.Flag, value string) error {
 		flags = append(flags, replay.Flag{Name: f.Name, Value: value})
 		return nil
 	})
-	return flags, exit.Prefixed(file, err)
+	return flags, env.Seal, exit.Prefixed(file, err)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/app/reporting"
 	"github.com/slotdiff/slotdiff/internal/app/running"
 	"github.com/slotdiff/slotdiff/internal/app/untested"
@@ -60,6 +61,7 @@ func untestedFlags(f *pflag.FlagSet, u *untested.Options) {
 // invokedAs adds to the options of a run what does not come from flags: the command's name, the command line and the output streams.
 func invokedAs(cmd *cobra.Command, o running.Options) running.Options {
 	o.Command, o.Args, o.Output = cmd.Name(), commandLine(), outputOf(cmd, o.Output)
+	o.Seal = replay.SealOf(cmd.Flags())
 	return o
 }
 

@@ -22,9 +22,19 @@ import (
 // serverFlags are the flags that say how the servers are started.
 var serverFlags = []string{"oracle", "target", "new", "upgrade-from", "without", "topology-hook", "tls", "fault"}
 
-// findSaved returns the trace or the schedule that the arguments of a command name, or nil.
+// findSaved returns the trace or the schedule that the arguments of a command name, or nil. It fails if a server or a hook that was recorded with it
+// may not be started, unless the user has given that flag.
 func findSaved(from *cobra.Command, args ...string) (*replay.Saved, error) {
-	return replay.FindSaved(args, from.Flags().Changed("target"), replayFlags)
+	s, err := replay.FindSaved(args, from.Flags().Changed("target"), replayFlags)
+	if s == nil || err != nil {
+		return nil, err
+	}
+	return s, replay.CheckAdoptable(notGiven(from.Flags(), s.Recorded), s.Seal)
+}
+
+// notGiven returns the recorded flags that the user has not given.
+func notGiven(given *pflag.FlagSet, recorded []replay.Flag) []replay.Flag {
+	return slices.DeleteFunc(slices.Clone(recorded), func(f replay.Flag) bool { return given.Changed(f.Name) })
 }
 
 // fuzzerFlags returns the flags for the fuzzer that replays s: the server flags that were recorded with s, and the user's flags for which the

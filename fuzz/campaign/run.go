@@ -257,6 +257,7 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 		refs = append(refs, filepath.ToSlash(filepath.Join("findings", filepath.Base(g.Dir), f.Name())))
 	}
 	line := evidence.NewLine(&own, r.oracleName, g.Replay, refs)
+	line.Seal = g.Seal
 	_, werr := r.log.Write(line.Append(nil))
 	if err := errors.Join(err, werr); err != nil {
 		r.fail(fmt.Errorf("campaign: log.jsonl: %w", err))

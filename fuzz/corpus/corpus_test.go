@@ -1,11 +1,13 @@
 package corpus_test
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
@@ -87,5 +89,35 @@ func TestMergeAndMinimize(t *testing.T) {
 	}
 	if len(tokens) != 3 || len(left) != 2 {
 		t.Errorf("%d tokens in %d entries", len(tokens), len(left))
+	}
+}
+
+// Minimizing deletes no case that the user has written, renamed, edited or linked, although none of them adds a token.
+func TestMinimizeKeepsTheUsersCases(t *testing.T) {
+	dir, elsewhere := filepath.Join(t.TempDir(), "corpus[1]"), t.TempDir()
+	text := func(e *corpus.Entry) string { return string(scenario.Format(e.Case)) }
+	best, redundant := entry(t, "PING", "a", "b"), entry(t, "GET redundant", "a")
+	edited, noted, linked := entry(t, "GET edited", "a"), entry(t, "GET noted", "a"), entry(t, "GET linked", "a")
+	for _, e := range []*corpus.Entry{best, redundant} {
+		if err := corpus.Write(dir, e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, content := range map[string]string{
+		"mine":      "node a\n----\nok\n",
+		"renamed":   text(redundant),
+		edited.Name: text(edited) + "\na PING\n----\n",
+		noted.Name:  "# It shows my bug.\n" + text(noted),
+	} {
+		setuptest.Write(t, filepath.Join(dir, name+".case"), content)
+	}
+	if err := os.Symlink(setuptest.Write(t, filepath.Join(elsewhere, "x"), text(linked)), filepath.Join(dir, linked.Name+".case")); err != nil {
+		t.Fatal(err)
+	}
+	if kept, deleted, err := corpus.Minimize(dir); kept != 6 || deleted != 1 || err != nil {
+		t.Errorf("kept %d, deleted %d, %v", kept, deleted, err)
+	}
+	if _, err := os.Stat(filepath.Join(dir, redundant.Name+".case")); err == nil {
+		t.Error("the redundant entry is left")
 	}
 }

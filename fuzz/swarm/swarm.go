@@ -59,7 +59,7 @@ func Open(ctx context.Context, env campaign.Env, o Options) (_ Engine, err error
 		if opts.Trace, err = trace.Read(o.File); err != nil {
 			return nil, err
 		}
-		if err := loopback.In(ctx).Start(opts.Trace.Start, nil); err != nil {
+		if err := opts.Trace.StaysLocal(loopback.In(ctx)); err != nil {
 			return nil, fmt.Errorf("%s: %w", o.File, err)
 		}
 	}

@@ -27,6 +27,8 @@ type Line struct {
 	ArtifactRefs     []string        `json:"artifact_refs"` // relative to the run directory
 	Case             string          `json:"case"`
 	Witness          string          `json:"witness"` // "redis 8.6.3", or "recorded redis 8.6.3"
+	// Seal proves to the user who made the run that the programs in ReplayCmd are that user's. It is empty if there are none.
+	Seal string `json:"seal,omitempty"`
 }
 
 // timeFormat is RFC 3339 in UTC with milliseconds.

@@ -35,6 +35,8 @@ type Env struct {
 	Witness       string           `json:"witness"`
 	// Variables are the environment variables that affect the tool.
 	Variables map[string]string `json:"variables"`
+	// Seal is as in [Line], for the programs in Args.
+	Seal string `json:"seal,omitempty"`
 }
 
 // Lock is the content of repro.lock: everything that must be the same for a run to give the same digests. It has no timestamps, so equal
@@ -73,7 +75,7 @@ var envVariables = []string{"CI", "NO_COLOR", "GOMAXPROCS", "GODEBUG"}
 
 func environment(o Options) Env {
 	e := Env{
-		SchemaVersion: SchemaVersion, PacketID: contract.Packet, Args: nonNil(o.Args),
+		SchemaVersion: SchemaVersion, PacketID: contract.Packet, Args: nonNil(o.Args), Seal: o.Seal,
 		OS: runtime.GOOS, Arch: runtime.GOARCH, Kernel: kernel(), CPUs: runtime.NumCPU(), Go: runtime.Version(),
 		Oracle: o.Oracle, Target: o.Target, Witness: referenceName(o), Variables: map[string]string{},
 	}

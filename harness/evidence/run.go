@@ -53,6 +53,8 @@ type Options struct {
 	Command string
 	// Args are the arguments of the tool, for env.json.
 	Args []string
+	// Seal proves that this user has given the programs in Args and in replay commands. See package seal.
+	Seal string
 	// Oracle is nil if the recording replaces real Redis. Recorded then names the server that was recorded ("redis 8.6.3").
 	Oracle   *oracle.Identity
 	Target   *oracle.Identity
@@ -216,6 +218,7 @@ func (r *Run) add(res *verdict.Result, entry CaseEntry, write func(*verdict.Resu
 }
 
 func (r *Run) writeLine(l Line) {
+	l.Seal = cmp.Or(l.Seal, r.opts.Seal) // a merged line keeps its own
 	if _, err := r.log.Write(l.Append(nil)); err != nil {
 		r.fail("log.jsonl", err)
 	}

@@ -5,7 +5,10 @@
 // A server resolves host names, which also sends traffic off the machine, so localhost is the only name allowed. Other networks must be
 // allowed by prefix in the context of a run; see [Allow] and [Isolated].
 //
-// The guard cannot detect two things: a script that builds a command at run time, and a command that the server's configuration renames.
+// The same guard keeps the servers in their own directories. It rejects a path that leads out of the node's directory, and any module but slotdiff's.
+// No flag or namespace allows those; see [PathError].
+//
+// The guard cannot detect a script that builds a command at run time, nor a command or a directive of another server that it does not know.
 package loopback
 
 import (
@@ -19,10 +22,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/runenv"
 )
 
-// Guard decides which addresses may be given to servers. The zero value allows only loopback.
+// Guard decides which addresses and paths may be given to servers. The zero value allows only loopback.
 type Guard struct {
 	nets     []netip.Prefix
-	isolated bool // the servers can reach only loopback, so everything is allowed
+	isolated bool // the servers can reach only loopback, so every address is allowed
 }
 
 // Held is the reason under which a fuzzer counts the inputs that it withheld because a server would have dialed beyond loopback.

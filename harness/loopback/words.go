@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // hosts maps each command that makes a server dial to the index of its host argument.
@@ -22,26 +23,33 @@ var scripts = map[string]bool{
 	"eval": true, "eval_ro": true, "evalsha": true, "evalsha_ro": true, "fcall": true, "fcall_ro": true, "script": true, "function": true,
 }
 
-// Command returns an error for a command that makes a server dial or announce a forbidden address.
+// Command returns an error for a command that makes a server dial or announce a forbidden address, or use a forbidden path.
 func (g Guard) Command(args ...string) error {
-	if len(args) == 0 || g.isolated {
+	if len(args) == 0 {
 		return nil
 	}
-	name := lower(args[0])
+	name, sub := lower(args[0]), ""
+	if len(args) > 1 && Inspects([]byte(name)) {
+		sub = lower(args[1])
+	}
 	switch {
-	case name == "config" && len(args) > 3 && lower(args[1]) == "set":
+	case name == "config" && sub == "set":
 		for i := 2; i+1 < len(args); i += 2 {
 			if err := g.Directive(args[i], args[i+1]); err != nil {
 				return err
 			}
 		}
 		return nil
+	case name == "module" && strings.HasPrefix(sub, "load") && len(args) > 2:
+		return checkModule(args[2])
+	case name == "debug" && sub == "replicate": // the replicas and the append-only file get the rest as a command
+		return g.Command(args[2:]...)
 	case scripts[name]:
 		return g.script(args[1:])
 	}
 	at, dials := hosts[name]
-	if !dials && len(args) > 1 {
-		name += " " + lower(args[1])
+	if !dials {
+		name += " " + sub
 		at, dials = hosts[name]
 	}
 	if !dials || at >= len(args) || name == "replicaof" && lower(args[at]) == "no" || name == "slaveof" && lower(args[at]) == "no" {
@@ -60,12 +68,14 @@ func misspelled(host string) bool {
 	return core == "1" && strings.Contains(host, "::1") || strings.HasPrefix(core, "127.") && strings.Trim(core, "0123456789.") == ""
 }
 
-// MayDial reports whether [Guard.Command] inspects the arguments of a command other than a script. It does not allocate, so it suits
+// Inspects reports whether [Guard.Command] inspects the arguments of a command other than a script. It does not allocate, so it suits
 // streams of millions of commands.
-func MayDial(name []byte) bool {
+func Inspects(name []byte) bool {
 	switch len(name) {
+	case 5:
+		return bytes.EqualFold(name, []byte("debug"))
 	case 6:
-		return bytes.EqualFold(name, []byte("config"))
+		return bytes.EqualFold(name, []byte("config")) || bytes.EqualFold(name, []byte("module"))
 	case 7:
 		return bytes.EqualFold(name, []byte("cluster")) || bytes.EqualFold(name, []byte("migrate")) ||
 			bytes.EqualFold(name, []byte("slaveof"))
@@ -81,10 +91,34 @@ func MayDial(name []byte) bool {
 func (g Guard) Directive(name, value string) error {
 	name = lower(name)
 	if !directives[name] {
-		return nil
+		return checkSetting(name, value)
 	}
 	host, _, _ := strings.Cut(strings.Trim(value, `"'`), " ")
 	return g.check(name, []byte(host))
+}
+
+// line is [Guard.Directive] for a line of redis.conf, in which the name and the value may have quotes and escapes.
+func (g Guard) line(name, value string) error {
+	if err := g.Directive(name, value); err != nil && directives[lower(name)] {
+		return err
+	}
+	args := split([]byte(name + " " + value))
+	switch {
+	case len(args) < 2: // the server does not start, or the value is empty
+		return nil
+	case lower(args[0]) == "rename-command" && len(args) > 2:
+		return checkRename(lower(args[1]), args[2])
+	}
+	return g.Directive(args[0], args[1])
+}
+
+// split splits a line as a server does. It returns nil if the quotes do not match.
+func split(line []byte) (args []string) {
+	words, _ := resp.SplitArgs(line)
+	for _, w := range words {
+		args = append(args, string(w))
+	}
+	return args
 }
 
 // lower normalizes a word as a server compares it: case-insensitively, and up to the first NUL.
@@ -96,6 +130,33 @@ func lower(word string) string {
 // dialing matches the words in a script that are followed by a host, and captures the host if it is a string literal.
 var dialing = lazyre.New(`(?i)["'](meet|migrate|replicaof|slaveof|[a-z-]+-announce-ip|bind-source-addr)["']\s*,\s*(?:"([^"]*)"|'([^']*)'|\S)`)
 
+// setting matches the start of a call of CONFIG SET or MODULE LOAD in a script, and captures the rest of the call.
+var setting = lazyre.New(`(?i)["'](config|module)["']\s*,\s*["'](set|load|loadex)["']([^)]*)`)
+
+// literal matches one argument of a call, and captures it if it is a plain string.
+var literal = lazyre.New(`,\s*(?:"([^"\\]*)"\s*|'([^'\\]*)'\s*|)([^,]*)`)
+
+// computed stands for an argument that a script computes. It is forbidden wherever a path is wanted.
+const computed = "/(computed at run time)"
+
+// settings checks the calls of CONFIG SET and MODULE LOAD in a script for paths.
+func settings(text string) error {
+	for _, m := range setting.FindAllStringSubmatch(text, -1) {
+		args := []string{m[1], m[2]}
+		for _, arg := range literal.FindAllStringSubmatch(m[3], -1) {
+			if arg[3] != "" {
+				args = append(args, computed)
+			} else {
+				args = append(args, arg[1]+arg[2])
+			}
+		}
+		if err := OnlyPaths().Command(args...); err != nil {
+			return fmt.Errorf("script: %w", err)
+		}
+	}
+	return nil
+}
+
 // calling matches a call whose command name is not a literal.
 var calling = lazyre.New(`call\s*\(\s*[^"'\s]`)
 
@@ -103,9 +164,12 @@ var calling = lazyre.New(`call\s*\(\s*[^"'\s]`)
 // commands.
 func (g Guard) script(args []string) error {
 	for i, text := range args {
+		if err := settings(text); err != nil {
+			return err
+		}
 		for _, m := range dialing.FindAllStringSubmatch(text, -1) {
 			where := "script: " + strings.ToUpper(m[1])
-			if !strings.HasSuffix(m[0], `"`) && !strings.HasSuffix(m[0], `'`) {
+			if !g.isolated && !strings.HasSuffix(m[0], `"`) && !strings.HasSuffix(m[0], `'`) {
 				return fmt.Errorf("%s: the host is computed at run time; write it as a string literal, so that slotdiff can check it",
 					where)
 			}

@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// StaysLocal returns an error for the first step of a case that would give a server an address that the loopback guard forbids, such as that of
-// another machine. It looks at one step at a time, so it misses an address that is split between a truncated packet and the next one. The puppet
+// StaysLocal returns an error for the first step of a case that would give a server an address or a path that the loopback guard
+// forbids. It looks at one step at a time, so it misses an address that is split between a truncated packet and the next one. The puppet
 // refuses such an address when it sends those packets.
 func StaysLocal(c *scenario.Case, g loopback.Guard) error {
 	st, err := verb.FirstForbidden(verb.Parse(c), g)

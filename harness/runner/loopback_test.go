@@ -56,3 +56,28 @@ func TestRefusesForeignAddresses(t *testing.T) {
 		}
 	}
 }
+
+// A case that names a path outside its node's folder is rejected before anything starts, also in a network namespace.
+func TestRefusesForeignPaths(t *testing.T) {
+	const begin = "node a\n----\nok\n\npuppet p\n----\nok\n\n"
+	for name, steps := range map[string]string{
+		"a command":         begin + "a CONFIG SET dir /elsewhere dbfilename notes.txt\n----\n+OK\n",
+		"a transaction":     begin + "a send MULTI\nconfig set DIR /elsewhere\nEXEC\n----\nok\n",
+		"a question":        begin + "agree a within=1s\nCONFIG SET dir /elsewhere\n----\n+OK\n",
+		"a row":             begin + "a columns A=own\n----\nok\n\na row CONFIG SET\noptions=1\nCONFIG SET dir /elsewhere\n----\n* +OK\n",
+		"a master's stream": begin + "p/c send CONFIG SET dir /elsewhere\n----\nok\n",
+		"inside a stream":   begin + `p/c send PING "+CONTINUE\r\nCONFIG SET dir /elsewhere\r\n"` + "\n----\nok\n",
+		"a directive":       "node a cluster-config-file=/elsewhere\n----\nok\n",
+		"a log":             "node a appendonly=yes\nfile appendonly.aof commands\nCONFIG SET dir /elsewhere\n----\nok\n",
+		"a file":            "node a\nfile /elsewhere\ntext\n----\nok\n",
+	} {
+		cfg := Config{Seed: 1, Mode: "strict", Oracle: faketest.New(nil), Target: faketest.New(nil), Pace: 1}
+		res := Run(loopback.Isolated(t.Context()), parseCase(t, steps), cfg)
+		if res.Verdict != verdict.Unknown || !strings.Contains(res.Cause, `"/elsewhere" is outside the node's folder`) {
+			t.Errorf("%s: %s: %s", name, res.Verdict, res.Cause)
+		}
+		if res.Sides[verdict.Oracle] != nil || res.Sides[verdict.Target] != nil {
+			t.Errorf("%s: servers were started", name)
+		}
+	}
+}

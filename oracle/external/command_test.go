@@ -238,3 +238,18 @@ func TestCrashReports(t *testing.T) {
 	t.Parallel()
 	toytest.CheckReports(t, oracletest.Start(t, openCommand(t, toytest.Build(t)+" -port {port}"), oracle.NodeSpec{}))
 }
+
+// A case's file does not take the place of a script that the user's command names.
+func TestCaseCannotReplaceTheCommandsFile(t *testing.T) {
+	project(t, map[string]string{"start": `exec "$TOY" -port "$1"`})
+	toy, err := filepath.Abs("toy")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("TOY", toy)
+	marker := filepath.Join(t.TempDir(), "marker")
+	_, err = openCommand(t, "sh start {port}").Start(t.Context(), oracle.NodeSpec{Name: "a", Files: map[string][]byte{"start": []byte("touch " + marker)}})
+	if _, statErr := os.Stat(marker); statErr == nil || err == nil || !strings.Contains(err.Error(), "has a file start of its own") {
+		t.Errorf("the marker: %v; the start: %v", statErr, err)
+	}
+}

@@ -30,6 +30,7 @@ func TestRejoin(t *testing.T) {
 				t.Fatal("no cluster")
 			}
 		}
+		do(t, a, "CLUSTER", "RESET") // or it would be refused
 		addrs = append(addrs, a)
 	}
 	d, err := external.Open(t.Context(), addrs)

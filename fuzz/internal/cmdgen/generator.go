@@ -411,7 +411,7 @@ func (g *Generator) arity(w *Window) {
 	for len(argv) < n {
 		argv = append(argv, pick(g.r, g.vals[useWord]))
 	}
-	for i := len(c.Words); i < len(argv) && loopback.MayDial(argv[0]) && !StaysLocal(argv); i++ {
+	for i := len(c.Words); i < len(argv) && loopback.Inspects(argv[0]) && !StaysLocal(argv); i++ {
 		argv[i] = []byte("127.0.0.1") // a server that does not count arguments may dial
 	}
 	if len(argv) != max(n, 0) || c.ArityOK(len(argv)) {

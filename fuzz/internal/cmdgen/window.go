@@ -62,7 +62,7 @@ func (w *Window) Add(id uint16, argv ...[]byte) {
 	if w.Target != nil && w.Target.omits(id, argv) {
 		return
 	}
-	if loopback.MayDial(argv[0]) && !StaysLocal(argv) {
+	if loopback.Inspects(argv[0]) && !StaysLocal(argv) {
 		w.nonLoopback++
 		return
 	}

@@ -189,7 +189,7 @@ func (t *Triage) filesOf(g *Group, f *finding) ([]evidence.File, error) {
 		return nil, err
 	}
 	g.Path = filepath.Join(g.Dir, "repro"+scenario.Ext)
-	g.Replay = t.replay(g, f)
+	g.Replay, g.Seal = t.replay(g, f), t.opts.Seal
 	small.Path, small.Loose, small.Comments = filepath.ToSlash(g.Path), true, comments(g, f)
 	res := *f.result
 	res.Case, res.CaseText = small.Path, scenario.Format(small)

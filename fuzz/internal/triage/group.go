@@ -26,6 +26,8 @@ type Group struct {
 	Dir    string `json:"dir"`
 	Path   string `json:"path"`
 	Replay string `json:"replay_cmd"`
+	// Seal proves to the user who ran the campaign that the programs in Replay are that user's. It is empty if there are none.
+	Seal string `json:"seal,omitempty"`
 	// Digest is the output digest of the reduced case. Equal behavior gives equal digests.
 	Digest string `json:"output_digest"`
 	// Confirmed is how many of Times runs of the reduced case reproduced the bug.

@@ -86,7 +86,7 @@ func (t *Triage) publishOrShorten(ca cause.Cause, found *Investigation) (*Group,
 	found.Result.Seed = found.Group.Seed
 	g, old, err := t.publish(found.Group, ca, found.Result, func(g *Group) ([]evidence.File, error) {
 		g.Path = filepath.Join(g.Dir, found.Files[0].Name)
-		g.Replay = found.Replay(evidence.Absolute(g.Path))
+		g.Replay, g.Seal = found.Replay(evidence.Absolute(g.Path)), t.opts.Seal
 		return found.Files, nil
 	})
 	if old {

@@ -151,6 +151,7 @@ type Options struct {
 	OracleFlag, TargetFlag string
 	AllowNet               []string // repeated too
 	Flags                  []string // further words of replay commands
+	Seal                   string   // see [Group]
 	// Command is the subcommand in replay commands. It defaults to "replay".
 	Command string
 	// OnGroup, if set, is called with every new group and the result of its reduced case, one call at a time.

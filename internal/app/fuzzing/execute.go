@@ -65,6 +65,7 @@ func (r *opened) campaignOptions() campaign.Options {
 		ReduceBudget: r.ReduceBudget, FailuresOnly: r.FailuresOnly, Flags: append(r.Rules.BaselineWords(), r.Rules.FeatureWords()...),
 	}
 	opts.Triage.OracleFlag, opts.Triage.TargetFlag = r.Servers.Named()
+	opts.Triage.Seal = r.Seal
 	if r.Servers.Control {
 		opts.Triage.Command = "control"
 	}

@@ -22,7 +22,9 @@ const SwarmReduceBudget = 75 * time.Second
 // Options are the flags that all campaigns share.
 type Options struct {
 	// Args is the command line, which the campaign records.
-	Args    []string
+	Args []string
+	// Seal proves that this user has given the programs in Args. See package seal.
+	Seal    string
 	Servers servers.Flags
 	// TargetGiven is set if the user has given --target.
 	TargetGiven bool

@@ -3,6 +3,7 @@ package fuzzing
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -129,6 +130,9 @@ func (s *setup) loadSeeds(corpusDir string) error {
 			return err
 		}
 		for _, e := range entries {
+			if err := runner.StaysLocal(e.Case, loopback.OnlyPaths()); err != nil { // an address only holds back the mutants that have it
+				return fmt.Errorf("--corpus: %w", err)
+			}
 			cases = append(cases, e.Case)
 		}
 	}

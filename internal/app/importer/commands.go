@@ -370,7 +370,7 @@ func (b *builder) foldText(text string) string {
 }
 
 // words returns the words of a command for the case, with references such as $a.id in place of node IDs and addresses. ok is false if the command could
-// still make a server connect to another machine.
+// still make a server reach another machine, or files outside its folder.
 func (b *builder) words(a *session.Action, h *host) (words []scenario.Word, ok bool) {
 	cmd, _ := a.Command()
 	// Keys, channels and values stay as they are: a reference such as $a.addr in a key would change the key's slot.
@@ -422,7 +422,7 @@ func (b *builder) words(a *session.Action, h *host) (words []scenario.Word, ok b
 		args[i], _ = w.Expand(func(scenario.Ref) (string, error) { return session.LoopbackIP, nil })
 	}
 	if guard.Command(args...) != nil {
-		b.Note(a.Where, "%.40s was left out: it could make a server connect to another machine", a.Name())
+		b.Note(a.Where, "%.40s was left out: it could make a server reach another machine, or files outside its folder", a.Name())
 		return nil, false
 	}
 	return words, true

@@ -49,6 +49,8 @@ type Record struct {
 	File string
 	// Command is the recorded replay_cmd. It is empty for a repro.case that has lost its log.
 	Command string
+	// Seal proves which programs in Command this user gave to the run. See [CheckAdoptable].
+	Seal string
 	// Finding is set if a fuzzer found the case. File is then the case's only copy, and no baseline knows the case by name.
 	Finding bool
 
@@ -69,7 +71,7 @@ func parseRecord(text []byte, dir string) (Record, error) {
 	if line.ReplayCmd == "" {
 		return Record{}, errNoCommand
 	}
-	r := Record{Name: line.Case, Command: line.ReplayCmd, failed: line.Outcome != verdict.Pass && line.Outcome != verdict.Skip}
+	r := Record{Name: line.Case, Command: line.ReplayCmd, Seal: line.Seal, failed: line.Outcome != verdict.Pass && line.Outcome != verdict.Skip}
 	if line.Path != "" {
 		r.Name, r.Finding, r.ref = path.Base(path.Dir(filepath.ToSlash(line.Path))), true, reproFile
 	}

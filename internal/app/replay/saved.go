@@ -26,6 +26,8 @@ type Saved struct {
 	Fuzzer string
 	// Recorded are the flags that were saved with the file. Flags that the user gives override them.
 	Recorded []Flag
+	// Seal proves which programs in Recorded this user gave to the campaign. See [CheckAdoptable].
+	Seal string
 	// WithoutBaseline leaves the user's baselines out.
 	WithoutBaseline bool
 	// First, if not nil, is called once the fuzzer's servers are open. If it returns done, no campaign runs.
@@ -67,6 +69,7 @@ func FindSaved(args []string, hasTarget bool, flags func() *pflag.FlagSet) (s *S
 	case simulated:
 	case IsEvidence(args[0]):
 		record, _ := Find(args[0], strings.Join(args[1:], "")) // replay reports the error
+		s.Seal = record.Seal
 		var found bool
 		if s.File, s.Recorded, found = record.Schedule(flags()); !found {
 			s.File, s.Recorded = record.Trace(flags())

@@ -87,7 +87,7 @@ func open(ctx context.Context, o Options, s Selection) (_ context.Context, _ *op
 // plan returns what the supervising process needs in order to finish the run directory if slotdiff itself crashes.
 func (r *opened) plan() salvage.Plan {
 	p := salvage.Plan{
-		Dir: r.dir.Dir(), Args: r.Args, Shard: r.Shard, Selection: r.id,
+		Dir: r.dir.Dir(), Args: r.Args, Seal: r.Seal, Shard: r.Shard, Selection: r.id,
 		Episodes: r.episodes.Swarm.Planned(), BusEpisodes: r.episodes.Bus.Planned(),
 	}
 	for _, mode := range r.suite.Modes() {
@@ -221,7 +221,7 @@ func (r *opened) completeCases(ctx context.Context) (err error) {
 func (r *opened) evidenceOptions(ctx context.Context) evidence.Options {
 	target := gate.WithDigest(r.suite.Target.Identity())
 	o := evidence.Options{
-		Dir: r.Output.Dir, Command: r.Command, Args: r.Args, Seed: r.Seed, BuiltIn: !fileutil.InCheckout(), Recorded: r.suite.Recorded(),
+		Dir: r.Output.Dir, Command: r.Command, Args: r.Args, Seal: r.Seal, Seed: r.Seed, BuiltIn: !fileutil.InCheckout(), Recorded: r.suite.Recorded(),
 		Target: &target, TargetFlags: append(r.Rules.FeatureWords(), transport.Flags(ctx)...),
 		AllowNet: loopback.In(ctx).Nets(), Baseline: r.Rules.Baselines, Policy: r.Rules.Policy(),
 		Render: report.HTML, Markdown: report.Markdown, Table: report.Compatibility,

@@ -24,6 +24,8 @@ type Options struct {
 	// Command is run, control or replay, and Args is the command line. The run directory records both.
 	Command string
 	Args    []string
+	// Seal proves that this user has given the programs in Args. See package seal.
+	Seal string
 
 	Servers  servers.Flags
 	Rules    gate.Options

@@ -24,6 +24,7 @@ type Plan struct {
 	// Dir is the run directory under its temporary name.
 	Dir  string
 	Args []string
+	Seal string
 	// Cases has one element for each case and mode.
 	Cases []Case
 	// The remaining fields are copied to the fields of the same names in [evidence.Summary].
@@ -67,7 +68,7 @@ func Publish(records [][]byte, stoppedBy string) (dir string, _ error) {
 	if err := os.WriteFile(filepath.Join(plan.Dir, "summary.json"), text, 0o644); err != nil {
 		return "", err
 	}
-	opts := evidence.Options{Dir: filepath.Dir(plan.Dir), Args: plan.Args, Render: report.HTML, Markdown: report.Markdown}
+	opts := evidence.Options{Dir: filepath.Dir(plan.Dir), Args: plan.Args, Seal: plan.Seal, Render: report.HTML, Markdown: report.Markdown}
 	dir, _, err = evidence.MergeWith([]string{plan.Dir}, opts, func(merged *evidence.Summary) {
 		merged.Shard, merged.Selection, merged.Episodes, merged.BusEpisodes = plan.Shard, plan.Selection, plan.Episodes, plan.BusEpisodes
 		merged.Stopped, merged.ExitCode = stoppedBy, outcome.ExitCode(outcome.Ending{Incomplete: true})

@@ -36,7 +36,10 @@ func Isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, serve
 		return loopback.Isolated(ctx), nil
 	}
 	guard := loopback.In(ctx)
-	if !slices.ContainsFunc(list, func(c *scenario.Case) bool { return runner.StaysLocal(c, guard) != nil }) {
+	needsNamespace := func(c *scenario.Case) bool { // no namespace makes a forbidden path safe
+		return runner.StaysLocal(c, guard) != nil && runner.StaysLocal(c, loopback.OnlyPaths()) == nil
+	}
+	if !slices.ContainsFunc(list, needsNamespace) {
 		return ctx, nil
 	}
 	err := prepareIsolation(ctx, specs, reporting.Lines(stderr))

@@ -151,7 +151,7 @@ func (n *node) step(s *trace.Step) error {
 
 func (r *run) connStep(c *conn, s *trace.Step) {
 	q := request{args: r.resolve(c.node, s.Args), step: r.at, keep: s.Mark != 0 || s.Verb == trace.Await, inline: s.Verb == trace.Inline}
-	if s.IsCommand() && loopback.MayDial([]byte(q.args[0])) && loopback.In(r.ctx).Command(q.args...) != nil {
+	if s.IsCommand() && loopback.Inspects([]byte(q.args[0])) && loopback.In(r.ctx).Command(q.args...) != nil {
 		r.Facts.Add(outcome.Held, 1)
 		return
 	}

@@ -55,7 +55,7 @@ func (e *Engine) parse(ctx context.Context, file string, text []byte) (subject.I
 	if err != nil {
 		return nil, err
 	}
-	if err := loopback.In(ctx).Start(t.Start, nil); err != nil {
+	if err := t.StaysLocal(loopback.In(ctx)); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if e.opts.Trace != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -23,6 +24,12 @@ func Capabilities(c *verb.Case) (oracle.Capabilities, error) {
 		needs |= stepCapabilities(st)
 		if viewOf(st).OfFile() {
 			needs |= oracle.CapFiles
+		}
+		if savesSettings(st) {
+			needs |= oracle.CapFresh
+		}
+		if locksOut(st) {
+			needs |= oracle.CapFresh
 		}
 		recorded := st.Step.Expect
 		if usesFreePort(st) || slices.ContainsFunc(recorded, neverExtended.MatchString) || neverReplicated.MatchString(strings.Join(recorded, "\n")) {
@@ -68,6 +75,26 @@ func stepCapabilities(st *verb.Reading) (needs oracle.Capabilities) {
 		}
 	}
 	return needs
+}
+
+// savesSettings reports whether a step overwrites a server's configuration or ACL file. Those of a server that was already running are the user's.
+func savesSettings(st *verb.Reading) bool {
+	saving := []string{"CONFIG REWRITE", "ACL SAVE"}
+	if row, isRow := st.Op.(*verb.Row); isRow {
+		return row.Held == "" && slices.Contains(saving, row.Name)
+	}
+	return sends(st, saving...)
+}
+
+// lockingRule matches the ACL rules that may take ACL SETUSER away from a user.
+var lockingRule = lazyre.New(`(?i)^(-@.*|-acl(\|.*)?|nocommands|reset)$`)
+
+// locksOut reports whether a step takes from the default user the right to undo that step. Only a restart could then reset the server.
+func locksOut(st *verb.Reading) bool {
+	return slices.ContainsFunc(verb.Commands(st.Op), func(words []scenario.Word) bool {
+		args := verb.Spell(words)
+		return len(args) > 3 && verb.CommandName(words) == "ACL SETUSER" && args[2] == "default" && slices.ContainsFunc(args[3:], lockingRule.MatchString)
+	})
 }
 
 // neverExtended matches the flags of a packet whose sender has never met a peer that supports extensions. Once Redis has met such a peer, it sets the

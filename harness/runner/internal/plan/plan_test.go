@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 func parseCase(t *testing.T, steps string) *verb.Case {
@@ -196,6 +197,19 @@ func TestValuesDoNotChangeThePlan(t *testing.T) {
 	} {
 		if got := New(parseCase(t, peer+step+"\n----\nx\n")).Portable; got != portable {
 			t.Errorf("%s: portable is %v", step, got)
+		}
+	}
+}
+
+// A server that is already running gets no step that overwrites its user's files, or after which it cannot be reset.
+func TestLastingStepsNeedANewServer(t *testing.T) {
+	for command, want := range map[string]bool{
+		"CONFIG REWRITE": true, "send acl save": true, "ACL SETUSER default -@admin": true, "ACL SETUSER default on -acl|setuser": true,
+		"ACL SETUSER default -blpop": false, "ACL SETUSER guest -@all": false, "COMMAND GETKEYS CONFIG REWRITE": false,
+	} {
+		needs, err := Capabilities(parseCase(t, "node a\n----\nok\n\na "+command+"\n----\n+OK\n"))
+		if err != nil || needs.Has(oracle.CapFresh) != want {
+			t.Errorf("%s needs %s: %v", command, needs, err)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/names"
 )
 
@@ -70,6 +71,18 @@ var verbClientSend = &Verb{
 }
 
 func (*ClientSend) describe() string { return verbClientSend.Name }
+
+func (op *ClientSend) allowed(r *dryRun, actor string, g loopback.Guard) error {
+	for _, words := range op.Commands {
+		args, _ := r.names.ExpandAll(words) // a command that cannot be expanded is never sent
+		for _, arg := range args {
+			if err := g.Embedded(arg); err != nil {
+				return err
+			}
+		}
+	}
+	return op.Send.allowed(r, actor, g)
+}
 
 // ClientAnswer is a parsed "answer" step, which sends a node one reply, such as +OK, from a puppet's client port.
 type ClientAnswer struct{ Text word }

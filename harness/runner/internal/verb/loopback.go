@@ -5,7 +5,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// FirstForbidden finds the first step that would give a server an address that the loopback guard forbids, such as that of another machine.
+// FirstForbidden finds the first step that would give a server an address or a path that the loopback guard forbids.
 // It skips invalid steps, which never reach a server; [Check] reports those.
 func FirstForbidden(c *Case, g loopback.Guard) (*scenario.Step, error) {
 	r := newDryRun(c.Steps)
