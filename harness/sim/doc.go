@@ -29,7 +29,7 @@
 //   - epochs-rise, persist-first: epochs never decrease, and a vote, a request for votes or a new config epoch is durable before it is
 //     sent.
 //   - converges, switches: after the faults all views agree, and a manual failover in a healthy cluster succeeds.
-//   - restarts: a node starts from the file that it wrote, and refuses a torn one.
+//   - restarts: a node starts from the file that it wrote, and refuses a torn one unless Redis loads it too.
 //   - keeps-keys: the owner of a migrated slot has every acknowledged write, once and in order, wherever Redis guarantees that.
 //   - no-panic: the core does not crash.
 package sim

@@ -1,10 +1,12 @@
 package sim
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/nodesconf"
@@ -88,8 +90,8 @@ type (
 	Behead struct{ Slot int }
 	// Blackout cuts the power of machines, with all nodes on them.
 	Blackout struct{ From, Count int }
-	// Tear truncates the file of a stopped node in the middle of a line. The node must refuse it and report the location. The file is then
-	// restored.
+	// Tear truncates the file of a stopped node in the middle of a line. The node must refuse it and report the location, unless what is
+	// left of the line is valid, so that Redis loads it too. The file is then restored.
 	Tear struct {
 		Host  Host
 		Share Permille
@@ -273,9 +275,20 @@ func (o *Tear) apply(s *Sim) {
 		return
 	}
 	_, err := nodesconf.Parse(h.disk.cached[:cut])
+	if err == nil && endsWithAValidLine(h.disk.cached[:cut]) {
+		return
+	}
 	if place := new(nodesconf.Error); !errors.As(err, &place) {
 		s.violate(Restarts, h, "accepts a file truncated to %d of %d bytes: %v", cut, len(h.disk.cached), err)
 	}
+}
+
+// endsWithAValidLine reports whether the last line of a file has all fields of a node up to its slots, or only whole pairs of variables. The
+// case startup/truncated_file shows that Redis loads such a file.
+func endsWithAValidLine(text []byte) bool {
+	const fieldsOfNode = 8
+	words := strings.Fields(string(text[bytes.LastIndexByte(text, '\n')+1:]))
+	return len(words) >= fieldsOfNode || len(words)%2 == 1 && words[0] == "vars"
 }
 
 func (o *Start) apply(s *Sim) { s.hosts[o.Host].start() }

@@ -129,6 +129,25 @@ func TestScheduleErrors(t *testing.T) {
 	}
 }
 
+// Like Redis, the node loads a file that ends in a list of slots or after a variable. It must refuse every other cut.
+func TestTornFileIsLoadedOnlyIfItsLastLineIsValid(t *testing.T) {
+	s := &Schedule{DefaultSetup(1), []Event{{1000, &Kill{Host: 0}}}}
+	for share := range Permille(1000) {
+		s.Events = append(s.Events, Event{0, &Tear{Host: 0, Share: share}})
+	}
+	if _, err := Run(s, Options{}); err != nil {
+		t.Error(err)
+	}
+	for text, want := range map[string]bool{
+		"x\nid addr master - 0 0 1 connected 0-5": true, "x\nvars currentEpoch 1": true,
+		"x\nid addr master - 0 0 1": false, "x\nvars currentEpoch": false,
+	} {
+		if got := endsWithAValidLine([]byte(text)); got != want {
+			t.Errorf("%q: %t", text, got)
+		}
+	}
+}
+
 // Unsynced data is lost in a power failure, and only then.
 func TestDisk(t *testing.T) {
 	var d disk
