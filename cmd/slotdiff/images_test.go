@@ -58,6 +58,16 @@ func TestOfficialImageBlamesNobody(t *testing.T) {
 	}
 }
 
+// The target starts from the files of the image's server, with the users and settings that CONFIG REWRITE has saved.
+func TestImageHandsOnItsConfiguration(t *testing.T) {
+	t.Parallel()
+	code, out := withEngine(t, enginetest.Start(t, enginetest.Official(t)), t.TempDir(), "run", "matrix/live_files_*_rdb", "--new",
+		"--oracle", "container:"+oracle.BaselineImage, "--target", "cmd:"+shellquote.Join(oracletest.Binary(t).Argv...))
+	if code != 0 || !strings.Contains(out, "2 cases") {
+		t.Errorf("exit code %d\n%s", code, out)
+	}
+}
+
 // The module is missing, so a server that is asked to load it does not start.
 func TestImageIsTestedWithItsModules(t *testing.T) {
 	t.Parallel()

@@ -163,6 +163,14 @@ func (n *node) verify(ctx context.Context) error {
 	return nil
 }
 
+// ReadFile implements oracle.Node. The configuration has the name that it has with every driver, although the box gives it a unique one.
+func (n *node) ReadFile(name string) ([]byte, error) {
+	if name == launch.ConfName {
+		name = n.box.conf
+	}
+	return n.Node.ReadFile(name)
+}
+
 func (n *node) Log() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -38,12 +39,17 @@ func (s *side) upgrade(ctx context.Context, n *node) (out Output, err error) {
 	return out, err
 }
 
+var ownDir = lazyre.New(`(?m)^dir "(/[^"\\]+)"$`)
+
 // rewritten returns the directives in a node's redis.conf as CONFIG REWRITE has left them. It leaves out the directives that belong to the driver:
 // ports, the bind address, and paths in dir.
 func (n *node) rewritten(dir string) (out [][2]string) {
 	text, err := n.live.ReadFile("redis.conf")
 	if err != nil || string(text) == n.live.Conf() {
 		return n.spec.Directives
+	}
+	if m := ownDir.FindSubmatch(text); m != nil { // a server in a container has another path for it
+		dir = string(m[1])
 	}
 	for line := range strings.Lines(string(text)) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
