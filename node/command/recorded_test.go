@@ -13,7 +13,9 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/app/inprocess"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -102,8 +104,29 @@ func newStage(t *testing.T, c *scenario.Case) *stage {
 	return &stage{t, c, n, map[string]*command.Client{}}
 }
 
+// withoutBugs returns the step with a number, from 1. If it shows a bug that the node avoids, it expects the answer of a release with the fix.
+func (s *stage) withoutBugs(number int) *scenario.Step {
+	st := *s.c.StepList()[number-1]
+	for _, bug := range bugs.InCase(s.c.Name()) {
+		if !bug.NodeDiffers() || !slices.Contains(bug.Shows[s.c.Name()], number) {
+			continue
+		}
+		all, err := witness.All()
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		for _, r := range all.WithRedis(s.c) {
+			if lines, ok := r.Answer(number, st.Expect); ok && bug.FixedIn(r.Server) {
+				st.Expect = lines
+			}
+		}
+	}
+	return &st
+}
+
 func (s *stage) run() {
-	for _, st := range s.c.Steps() {
+	for i := range s.c.StepList() {
+		st := s.withoutBugs(i + 1)
 		switch st.Actor {
 		case "node":
 		case "wait":
