@@ -52,8 +52,8 @@ reference or the target speaks Valkey's dialect of the bus. --profile tls is abo
 --new includes it if both builds have TLS. --tls runs any case over TLS.
 
 --failed repeats the cases that failed when they last ran, with the servers and flags of the last
-run. Patterns narrow them. A run's directory before the patterns selects that run instead, and
-starts the commands that it has recorded.
+run. Patterns narrow them. A run's directory before the patterns selects that run instead. Its
+commands and hook are started only if you made that run on this machine.
 
 With --base, or a reference in a checkout of its own, the run lists the changed lines that nothing
 ran. That takes a target with a line table, as from cc -g. --changed-since REVISION does the same,

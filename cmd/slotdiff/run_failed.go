@@ -44,7 +44,11 @@ func adoptFailed(cmd *cobra.Command, args []string, opt *running.Options) (_ *ru
 	if err := replay.CheckAdoptable(recorded, sealed); err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Dir, err)
 	}
+	writesNamedBaseline := f.Named && (opt.Rules.Update || opt.Rules.Prune) // a download must not choose which of the user's files is written
 	for _, r := range recorded {
+		if r.Name == "baseline" && writesNamedBaseline {
+			return nil, fmt.Errorf("the run used --baseline %q; to change that file, pass the flag yourself", r.Value)
+		}
 		if err := flags.Set(r.Name, r.Value); err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Dir, err)
 		}

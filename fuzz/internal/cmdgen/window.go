@@ -71,7 +71,7 @@ func (w *Window) Add(id uint16, argv ...[]byte) {
 	w.IDs = append(w.IDs, id)
 }
 
-// StaysLocal reports whether a command makes no server dial beyond loopback.
+// StaysLocal reports whether a command makes no server dial beyond loopback, or leave its node's folder.
 func StaysLocal(argv [][]byte) bool { return loopback.Guard{}.Command(Strings(argv)...) == nil }
 
 // Len returns the number of commands.
