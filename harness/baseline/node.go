@@ -58,6 +58,10 @@ func differencesOfNode(reference oracle.Identity) *known.Differences {
 func entriesOf(bug *bugs.Bug) (text []byte) {
 	for _, cause := range bug.Differs {
 		for _, place := range slices.Concat([]string{"case=" + bug.CaseFile()}, bug.Also) {
+			place, only, isForOne := strings.Cut(place, " | ")
+			if isForOne && !strings.HasPrefix(cause, only) {
+				continue
+			}
 			listing := ""
 			if strings.HasPrefix(place, "in ") {
 				place, listing = "cases=below", place

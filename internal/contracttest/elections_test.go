@@ -103,7 +103,8 @@ func promotionNeedsFreshDataAndVotes(x *trial) {
 }
 
 // A master votes once per epoch, and only for a replica of a failed master whose slots nobody has claimed since. It does not vote twice
-// about one master within two node timeouts, and sends a vote only once it is on disk.
+// about one master within two node timeouts, and sends a vote only once it is on disk. After a start it does not vote in its own config
+// epoch, which it may have won.
 func votesAreGivenOnce(x *trial) {
 	const timeout = 1000
 	failed := x.IntN(4) > 0
@@ -142,6 +143,7 @@ vars currentEpoch 9 lastVoteEpoch 0
 		}
 		x.given("%d ms: %d asks in epoch %d of %d, config epoch %d, slots %s, forced %v", w.Now-inprocess.Start, from, epoch, current, p.ConfigEpoch, p.Slots.String(), forced)
 		want := epoch >= current && max(current, epoch) > voted && from < 4 && (failed || forced) && w.Now-last >= 2*timeout && config >= 3
+		want = want && epoch != w.Core.Epochs().Config
 		link := w.dialIn(uint64(i + 1))
 		w.Step(cluster.Recv{Link: link, Frame: p.Append(nil)})
 		rd := w.Core.Ready()
