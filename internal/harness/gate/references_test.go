@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -189,5 +190,24 @@ func TestNotesCountBugsOfTheReference(t *testing.T) {
 	}
 	if err := s.Summarize(sum, out, false); err != nil || sum.Cases[0].ReferenceBugs != 1 || sum.Cases[1].ReferenceBugs != 0 {
 		t.Errorf("the summary counts %d and %d bugs: %v", sum.Cases[0].ReferenceBugs, sum.Cases[1].ReferenceBugs, err)
+	}
+}
+
+// Valkey's answers lack the cells of the matrix that trigger its bugs. Its built-in baseline leaves out those, counts them, and no others.
+func TestBuiltInBaselineLeavesOutOnlyUnrecordedCells(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	oracletest.Release(t, "valkey", "9.1")
+	oracletest.Release(t, "redis", "7.0")
+	oracletest.Binary(t)
+	sheet, list := builtIn(t, "matrix/two_slots"), gate.Options{Baselines: []string{"valkey-9.1"}}
+	for _, reference := range []string{"recorded", "process"} {
+		r := runOn(t, reference, "valkey@9.1", list, sheet)[0]
+		if r.Verdict != verdict.Known || r.Grids[len(r.Grids)-1].Cells[outcome.Held] == 0 {
+			t.Errorf("against %s: %s (%s)", reference, r.Verdict, r.Cause)
+		}
+	}
+	if r := runOn(t, "recorded", "redis@7.0", list, sheet)[0]; r.Verdict != verdict.Fail {
+		t.Errorf("a server that answers like neither: %s (%s)", r.Verdict, r.Cause)
 	}
 }

@@ -117,6 +117,9 @@ func (j *Judge) consultRecordings(number int, op *verb.Reading, step *verdict.St
 	}
 	for _, l := range j.recordings.like {
 		if lines, differs := l.Answers[number]; differs {
+			if verb.Has[*verb.Row](op) {
+				j.leaveOutUnrecordedCells(step, lines)
+			}
 			l.followed = slices.Equal(lines, t.Lines)
 		}
 		if !l.End.Covers(number) && l.End.Kind == panel.Fails && !slices.Equal(t.Lines, step.Want) {

@@ -75,3 +75,24 @@ func (j *Judge) wantOfAny(number int, step *verdict.Step) []string {
 	}
 	return matrix.Encode(cells, want)
 }
+
+// leaveOutUnrecordedCells takes the cells of a row out of the comparison in which the target differs, and for which the server of a built-in baseline
+// has no answer, because they trigger one of its bugs. recorded is that server's block. The cells then count as held back. A missing reply still counts.
+func (j *Judge) leaveOutUnrecordedCells(step *verdict.Step, recorded []string) {
+	cells := j.sheet.Cells(step.Line)
+	want, got := matrix.Decode(cells, step.Want), matrix.Decode(cells, step.Target.Lines)
+	isLeftOut := false
+	for i, theirs := range matrix.Decode(cells, recorded) {
+		if matrix.IsHeld(theirs) && got[i] != want[i] && !noReply(got[i:i+1]) {
+			want[i], got[i], isLeftOut = theirs, theirs, true
+		}
+	}
+	if !isLeftOut {
+		return
+	}
+	asExpected := step.Oracle != nil && slices.Equal(step.Oracle.Lines, step.Want)
+	step.Want, step.Target.Lines = matrix.Encode(cells, want), matrix.Encode(cells, got)
+	if asExpected {
+		step.Oracle.Lines = step.Want
+	}
+}
