@@ -25,7 +25,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// Only the cases about inputs that break Redis are held back.
+// Only the cases about inputs that break Redis, or in which the node avoids a bug, are held back.
 func TestSuite(t *testing.T) {
 	longtest.Slow(t)
 	all := slices.DeleteFunc(casetest.Load(t, cases.FS), packetmatrix.IsSheet) // inject_test.go judges each of their packets
@@ -33,6 +33,7 @@ func TestSuite(t *testing.T) {
 	for _, c := range all {
 		// Redis 8.6 refuses a host name as the announced IP, but Valkey takes it, so the judge holds that case back too.
 		held := c.Header.Scenario == "FR-P2C-007-E012" || c.Name() == "cluster/settings_validation"
+		held = held || c.Name() == "failover/election_votes_before_the_request" // it shows late-vote-counts
 		if name := Judge(c); (name != "") != held {
 			t.Errorf("%s: %q", c.Name(), name)
 		}

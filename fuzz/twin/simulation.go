@@ -191,6 +191,7 @@ func (s *simulation) perform(st *runner.Reading) {
 		}
 	case *runner.Wait:
 		s.wait(op.For)
+		s.awaitRequest(s.actors[op.Node], st.Step.Expect)
 	case *runner.Agree:
 		s.wait(op.Within)
 	case *runner.Kill:
@@ -298,6 +299,21 @@ func (s *simulation) wait(d time.Duration) {
 		d = min(d, quick)
 	}
 	for end := s.now + d.Milliseconds(); s.now < end && !s.done; {
+		s.tick()
+	}
+}
+
+// awaitRequest prolongs a wait for the epoch of a scheduled election until the node has asked for votes. The votes that follow would
+// otherwise look early.
+func (s *simulation) awaitRequest(a *actor, expected []string) {
+	if !a.isRunningNode() {
+		return
+	}
+	core := a.node.core
+	if !slices.Contains(expected, fmt.Sprint("cluster_current_epoch:", core.Epochs().Current+1)) {
+		return
+	}
+	for end := s.now + longest.Milliseconds(); core.Election().Scheduled && s.now < end && !s.done; {
 		s.tick()
 	}
 }
