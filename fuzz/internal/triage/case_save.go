@@ -27,6 +27,7 @@ func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
 	if t.reference == refkind.OtherBuild && f.ruled.IsInherited() && f.cause.signature.Crashed() { // save it once, whatever input led to it
 		f.cause.Trigger = ""
 	}
+	f.dropStepsAfterCrash()
 	full, bug := t.describe(f), t.bugOf(f)
 	if f.open != nil {
 		bug.ID, bug.Status = f.open.ID, f.open.Status
@@ -38,6 +39,14 @@ func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
 		return slices.Concat(files, caseInput{t, f}.Files(ctx, subject.Proof{}), bugFiles), err
 	})
 	return g, err
+}
+
+// dropStepsAfterCrash ends the case at the step at which its result noticed the target's crash. A rerun may notice it sooner than the run that the case
+// was cut by. The later steps would then be saved without answers, and fail a replay on a server that has been fixed.
+func (f *finding) dropStepsAfterCrash() {
+	if f.cause.Kind == TargetCrash && f.result != nil && len(f.result.Steps) > 0 && f.result.Steps[len(f.result.Steps)-1].Faulty() {
+		f.reduced, _ = cut(f.reduced, f.result)
+	}
 }
 
 // describe builds the [Group] that reports a finding, still without its count of hits and its files.
