@@ -63,10 +63,11 @@ runs:
         BASE_REVISION: ${{ inputs.base }}
         BASELINE: ${{ inputs.baseline }}
         ARGS: ${{ inputs.args }}
-        SLOTDIFF_SHIPPED_CRASHES: ${{ inputs.shipped-crashes || 'omit' }}
+        SLOTDIFF_SHIPPED_CRASHES: ${{ inputs.shipped-crashes }}
       run: |
         # GitHub does not enforce required inputs.
         : "${TARGET:?the input target is missing}" "${REFERENCE:?the input reference is missing}"
+        : "${SLOTDIFF_SHIPPED_CRASHES:=omit}" # an empty input must not upload them
         out=$(mktemp -d "$RUNNER_TEMP/slotdiff.XXXXXX")
         echo "evidence=$out/latest/" >>"$GITHUB_OUTPUT"
         set -- --target "$TARGET" --oracle "$REFERENCE" --format github --out "$out"
