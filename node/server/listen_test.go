@@ -53,7 +53,7 @@ func TestListensOnLoopbackUnlessBound(t *testing.T) {
 
 func TestUnixSocketReplacesOnlyASocket(t *testing.T) {
 	t.Parallel()
-	dir, err := os.MkdirTemp("", "unix") // the path of a socket must be short
+	dir, err := os.MkdirTemp("", "unix") //nolint:usetesting // the path of a socket must be short
 	if err != nil {
 		t.Fatal(err)
 	}

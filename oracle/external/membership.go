@@ -40,7 +40,7 @@ func checkUnused(ctx context.Context, a netip.AddrPort, listed []netip.AddrPort)
 	if isClaimed(a, m.id) && !slices.ContainsFunc(m.peers, func(peer netip.AddrPort) bool { return isForeign(ctx, peer) }) {
 		return false, nil
 	}
-	const advice = "use a new server, or start one with cmd:"
+	const advice = "use a new server, or let slotdiff start one with cmd:PROGRAM"
 	if m.hasFunctions {
 		return false, errors.New("it has functions loaded, and slotdiff empties the servers it tests: " + advice)
 	}

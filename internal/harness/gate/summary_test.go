@@ -62,6 +62,11 @@ func TestSkippedCaseLeavesTheEntryOfTheNodeAlone(t *testing.T) {
 		g.Baseline.Bind(oracle.Identity{Product: "slotnode", Version: "8.6.3"}, runner.Strict)
 		s := Suite{Gate: g, Sides: &sides.Sides{Target: faketest.New(nil)}}
 		sum := &evidence.Summary{Cases: []evidence.CaseEntry{{Case: "repl/streams_reach_a_replica@oracle=b", Mode: runner.Strict, Verdict: v}}}
+		for _, other := range []string{ // the node has an entry in these too
+			"repl/element_commands", "hardened/slots_are_handed_over_at_a_lower_epoch", "failover/election_votes_before_the_request",
+		} {
+			sum.Cases = append(sum.Cases, evidence.CaseEntry{Case: other, Mode: runner.Strict, Verdict: verdict.Skip})
+		}
 		if err := s.Summarize(sum, Outcome{}, true); (err != nil) != wantStale {
 			t.Errorf("%s: got %v, want a stale entry: %t", v, err, wantStale)
 		}

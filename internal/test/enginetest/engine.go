@@ -71,7 +71,7 @@ const apiVersion = "1.48"
 // Start starts an engine that has some images, and stops it after the test. Any other image can be pulled, and is empty.
 func Start(t *testing.T, images ...Image) *Engine {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "engine") // the path of a socket must be short
+	dir, err := os.MkdirTemp("", "engine") //nolint:usetesting // the path of a socket must be short
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func Start(t *testing.T, images ...Image) *Engine {
 		e.images[img.Name] = img
 	}
 	server := &http.Server{Handler: http.HandlerFunc(e.serve)}
-	go server.Serve(l)
+	go func() { _ = server.Serve(l) }() // it ends with the test
 	t.Cleanup(func() {
 		server.Close()
 		e.mu.Lock()

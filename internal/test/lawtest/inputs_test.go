@@ -79,16 +79,17 @@ func TestMatrixGoesOnAfterACrash(t *testing.T) {
 // A known wrong answer is fixed only in the step that the table of bugs names, whatever the reference calls itself.
 func TestOnlyTheNamedFixIsFixed(t *testing.T) {
 	t.Parallel()
-	fix := map[string]string{"LSET l 9223372036854775807": "LSET l 9"} // of lset-index-wraps
+	const hugeIndex = "LSET l 9223372036854775807"
+	wraps := map[string]string{hugeIndex: "LSET l -1"} // the bug lset-index-wraps, which the node lacks
 	for name, row := range map[string]struct {
 		reference, target build
 		fixed             bool
 	}{
-		"recorded release": {build{}, build{Swaps: fix}, true},
-		"other product":    {build{Label: otherProduct}, build{Label: otherProduct, Swaps: fix}, true},
-		"lost fix":         {build{Swaps: fix}, build{}, false},
-		"other answer":     {build{}, build{Swaps: map[string]string{"LSET l 9223372036854775807": "LSET none 0"}}, false},
-		"other step":       {build{}, build{Swaps: map[string]string{"LSET none 0": "LSET str 0"}}, false},
+		"recorded release": {build{Swaps: wraps}, build{}, true},
+		"other product":    {build{Label: otherProduct, Swaps: wraps}, build{Label: otherProduct}, true},
+		"lost fix":         {build{}, build{Swaps: wraps}, false},
+		"other answer":     {build{Swaps: wraps}, build{Swaps: map[string]string{hugeIndex: "LSET none 0"}}, false},
+		"other step":       {build{Swaps: wraps}, build{Swaps: map[string]string{hugeIndex: "LSET l -1", "LSET none 0": "LSET str 0"}}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "other product" && name != "other step" {

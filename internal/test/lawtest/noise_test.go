@@ -65,7 +65,7 @@ func TestFilteredFields(t *testing.T) {
 		"renamed":        {target: renamed, want: "divergence INFO: lacks fields uptime_in_seconds ("},
 		"other value":    {target: build{Rewrites: map[string]string{"cluster_known_nodes:1": "cluster_known_nodes:2"}}, want: "divergence CLUSTER INFO: in text cluster_known_nodes ("},
 		"garbage":        {target: build{Rewrites: map[string]string{"rejected_connections:0": "rejected_connections:RANDOM"}}, want: "rejected_connections"},
-		"older baseline": {target: renamed, baseline: "format 3\nok | wording | our own sentences\n"},
+		"older baseline": {target: renamed, baseline: "format 3\nok | wording | our own sentences\n", want: "lacks fields uptime_in_seconds ("},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
