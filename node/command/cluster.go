@@ -184,12 +184,18 @@ func modeCommand(h handler) handler {
 
 // request asks the cluster core to act. The core runs on the monotonic clock.
 func (e *Engine) request(req cluster.Request) cluster.Answer {
+	if e.beforeRequest != nil {
+		e.beforeRequest(e.clock.Mono.Ms())
+	}
 	a, err := e.Cluster.Do(e.clock.Mono.Ms(), req)
 	if err != nil {
 		panic(err) // the driver's clock went backward, which is our bug
 	}
 	return a
 }
+
+// BeforeRequest sets a function that is called, with the time in ms, before a command asks the cluster core to act.
+func (e *Engine) BeforeRequest(f func(now int64)) { e.beforeRequest = f }
 
 // do asks the cluster core to act and replies with its answer.
 func (e *Engine) do(c *client.Conn, req cluster.Request) cluster.Answer {

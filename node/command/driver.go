@@ -53,6 +53,10 @@ func (e *Engine) MasterLinkUp() bool { return e.upstream.LinkUp() }
 // serve, but the replica gossips offset 0 as Redis does, which hides it from CLUSTER SLOTS and ranks it last in an election.
 func (e *Engine) Resyncing() bool { return e.upstream.Resyncing() }
 
+// LacksMaster reports whether the node is a replica that follows nobody, because it has no address of its master. Redis gives such a replica the
+// offset 0 (replicationGetSlaveOffset), whatever it has written itself.
+func (e *Engine) LacksMaster() bool { return e.upstream.IsReplica() && e.upstream.Following() == nil }
+
 // LoadsFromSocket reports whether a master's snapshot is loaded as it arrives, without a file.
 func (e *Engine) LoadsFromSocket() bool { return e.upstream.LoadsFromSocket() }
 

@@ -64,6 +64,8 @@ type Engine struct {
 	host     capabilities
 	// handlers is indexed by command ID. It is nil for a command that the node does not execute.
 	handlers []boundHandler
+	// beforeRequest is nil until [Engine.BeforeRequest] sets it.
+	beforeRequest func(now int64)
 
 	keys        *datacmd.Keyspace
 	propagation *propagate.Buffer

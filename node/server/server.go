@@ -206,6 +206,7 @@ func (s *server) start() error {
 		Cluster: s.core, DB: db, Config: cfg, Facts: f, Host: (*host)(s), Rand: random, Standalone: !cfg.Bool("cluster-enabled"),
 	})
 	s.engine.OnDrift(s.observeDrift)
+	s.engine.BeforeRequest(s.reportOffset)
 	s.engine.SetOwnHeap(s.ownsProcess)
 	s.setNow()
 	if err := s.engine.StartUsers(); err != nil {
@@ -411,10 +412,18 @@ func (s *server) step(ev cluster.Event) {
 	}
 }
 
+// reportOffset gives the core the current offset before a command makes it send a packet, such as that of PUBLISH. now is the command's time.
+func (s *server) reportOffset(now int64) {
+	if s.engine.ReplOffset() != s.reportedOffset {
+		s.now = max(s.now, now)
+		s.report()
+	}
+}
+
 // report sends the replication state and the lengths of the send queues to the core, if they have changed.
 func (s *server) report() {
 	r := cluster.Report{ReplOffset: max(s.engine.ReplOffset(), 0), MasterLinkUp: s.engine.MasterLinkUp(), MasterSeen: s.engine.MasterSeen()}
-	if s.engine.Resyncing() {
+	if s.engine.Resyncing() || s.engine.LacksMaster() {
 		r.ReplOffset = 0
 	}
 	for id, l := range s.links {
