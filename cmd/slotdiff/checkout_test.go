@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
-// An installed slotdiff has a node of its own. In a checkout whose code does not compile, it must not test that one instead.
+// An installed slotdiff has a node of its own. In a checkout whose code does not compile, it must not test its built-in node instead.
 func TestCheckoutThatDoesNotCompile(t *testing.T) {
 	t.Parallel()
 	w, installed := plainWorkspace(t, "GOWORK=off"), t.TempDir()

@@ -21,7 +21,7 @@ func (e *PathError) Error() string { return fmt.Sprintf("%s: %.200q %s", e.Where
 // OnlyPaths returns a guard that allows every address, and so rejects nothing but paths.
 func OnlyPaths() Guard { return Guard{isolated: true} }
 
-// namesPath matches the directives whose value is a file or a directory. It goes by the words of a name, so that those of other servers match too.
+// namesPath matches the directives whose value is a file or a directory. It goes by the words of a name, so that other servers' directives match too.
 var namesPath = lazyre.New(`(^|[-_.])(dir|directory|folder|path)([-_.]|$)|(file|dir|path)(name)?$|^(include|unixsocket)$`)
 
 const (

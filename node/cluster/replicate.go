@@ -33,7 +33,7 @@ func (n *Node) becomeReplicaOf(p *peer) {
 	n.resetManualFailover()
 }
 
-// leaveShard gives up the offset and the age of the data, which are those of the former shard. Redis keeps both, so that the node can win an
+// leaveShard gives up the offset and the age of the data, which belong to the former shard. Redis keeps both, so that the node can win an
 // election without any key of its new shard (offset-of-another-shard).
 func (n *Node) leaveShard() {
 	n.report.ReplOffset, n.report.MasterSeen = 0, 0 // packets may leave before the next Report

@@ -19,7 +19,7 @@ import (
 // A socket that listens on all interfaces also accepts connections to 127.0.0.2.
 func TestListensOnLoopbackUnlessBound(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("needs 127.0.0.2")
+		t.Skip("only Linux has 127.0.0.2 on loopback by default")
 	}
 	t.Parallel()
 	withoutBind := func(ctx context.Context, args []string, stdout, stderr io.Writer) int {

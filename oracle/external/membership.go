@@ -78,7 +78,7 @@ func readMembership(ctx context.Context, a netip.AddrPort) (m membership, err er
 	ask := func(args ...any) any {
 		reply, failure := c.Do(ctx, args...).Result()
 		if failure != nil && !refused(failure) && err == nil {
-			err = fmt.Errorf("%v: %w; slotdiff cannot tell whether the server is in use", args, failure)
+			err = fmt.Errorf("%v: %w; slotdiff cannot check whether the server is in use", args, failure)
 		}
 		return reply
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/cluster"
 )
 
-// IsBug reports whether name is that of a bug which a [Watch] reports.
+// IsBug reports whether a [Watch] can report a bug of this name.
 func IsBug(name string) bool { return bugs.IsSimulated(name) }
 
 // Watch observes one instance of the bundled node's core from its start.

@@ -7,7 +7,7 @@ import (
 )
 
 // StaysLocal returns an error if the trace's directives have an address or a path that the guard forbids, or if a step has such a path. A step's
-// addresses are checked when it runs, and so are the values of its placeholders; a step that fails that check is withheld and counted.
+// addresses are checked when it runs, and so are the values of its placeholders; a step that fails that check is not sent, and counts as held.
 func (t *Trace) StaysLocal(g loopback.Guard) error {
 	if err := g.Start(t.Start, nil); err != nil {
 		return err

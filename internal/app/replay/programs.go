@@ -59,7 +59,7 @@ func CheckAdoptable(recorded []Flag, sealed string) error {
 		if hasHook {
 			advice += " (--" + hookFlag + " '' turns the hook off)"
 		}
-		return fmt.Errorf("the run names programs that slotdiff has not started, because it cannot tell that you made this run on this machine "+
+		return fmt.Errorf("the run names programs that slotdiff has not started, because it cannot verify that you made this run on this machine "+
 			"and, for a relative path, in this directory.\n%s:\n  %s", advice, strings.Join(unknown, "\n  "))
 	}
 	for _, f := range recorded {

@@ -46,7 +46,7 @@ func (b Builds) outcome(g Gap) outcome.Outcome {
 	return outcome.Different
 }
 
-// childTimes are the processor times of the children that a process has waited for. They survive exec, so a server inherits those of a wrapper
+// childTimes are the processor times of the children that a process has waited for. They survive exec, so a server inherits the times of a wrapper
 // script or of an image's entry point.
 var childTimes = []string{"used_cpu_user_children", "used_cpu_sys_children"}
 

@@ -81,7 +81,7 @@ func TestChildrenOfAWrapperBlameNobody(t *testing.T) {
 		{Builds{direct, wrapped}, user, 0, 1100, outcome.Masked},
 		{Builds{wrapped, direct}, sys, 1100, 0, outcome.Masked},
 		{Builds{direct, direct}, user, 1100, 0, outcome.Different},
-		{Builds{direct, wrapped}, user, 1100, 0, outcome.Different}, // the time is that of the reference's own child
+		{Builds{direct, wrapped}, user, 1100, 0, outcome.Different}, // the reference's own child has used this time
 		{Builds{wrapped, direct}, "used_cpu_user", 1100, 0, outcome.Different},
 		// This is the change that it misses: the reference runs behind a wrapper, and the target no longer counts the time of a fork.
 		{Builds{wrapped, direct}, user, 50_000, 0, outcome.Masked},

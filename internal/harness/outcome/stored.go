@@ -17,7 +17,7 @@ func (o *Outcome) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads a stored tally. The count of a retired outcome is added to that of the outcome which it is read as.
+// UnmarshalJSON reads a stored tally. A retired outcome is counted under the outcome that replaces it.
 func (t *Tally) UnmarshalJSON(data []byte) error {
 	var counts map[string]int
 	if err := json.Unmarshal(data, &counts); err != nil || counts == nil {

@@ -99,7 +99,7 @@ func Start(t *testing.T, images ...Image) *Engine {
 	return e
 }
 
-// Logins returns the credentials of each pull so far. Those of an anonymous pull are zero.
+// Logins returns the credentials of each pull so far. An anonymous pull has empty credentials.
 func (e *Engine) Logins() []registry.AuthConfig {
 	e.mu.Lock()
 	defer e.mu.Unlock()

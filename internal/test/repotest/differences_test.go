@@ -78,7 +78,7 @@ func checkDifference(t *testing.T, b *bugs.Bug, r *verdict.Result) {
 	}
 	passes := r.Verdict == verdict.Pass || r.Verdict == verdict.Known
 	want := b.Differs
-	if below(b.Case, "fixes") { // the row's causes are those of other cases
+	if below(b.Case, "fixes") { // a fix's case must not differ; the row's causes belong to the cases in its also field
 		want = nil
 	}
 	if !passes || len(causes) != len(r.Causes) || !slices.Equal(causes, want) {

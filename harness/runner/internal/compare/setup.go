@@ -114,8 +114,13 @@ func (j *Judge) notRun(step *verdict.Step, why string) {
 // demandDirective makes it a difference that the target does not know a redis.conf directive with which the live reference has started.
 func (j *Judge) demandDirective(st *verb.Reading, step *verdict.Step) {
 	o, t := step.Oracle, step.Target
-	if j.cfg.Plan != nil && !j.cfg.SurvivesOnly && verb.Has[*verb.StartNode](st) && t != nil && verb.Is(o.Given(), verb.OK) &&
-		strings.HasPrefix(t.Lacks, "the directive ") {
+	// Only a probed target is held to the reference's directives, and not in a rerun that looks for a crash or a hang alone.
+	owesDirectives := j.cfg.Plan != nil && !j.cfg.SurvivesOnly
+	if !owesDirectives || !verb.Has[*verb.StartNode](st) {
+		return
+	}
+	lacksDirective := t != nil && strings.HasPrefix(t.Lacks, "the directive ")
+	if lacksDirective && verb.Is(o.Given(), verb.OK) {
 		t.Lacks = ""
 	}
 }

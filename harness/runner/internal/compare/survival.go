@@ -23,7 +23,9 @@ func (j *Judge) judgeSurvival(op *verb.Reading, step *verdict.Step, seen Observe
 	if seen.Impossible != "" {
 		a.Fault = nil
 	}
-	if verb.Has[*verb.Command](op) && a.Fault == nil && verb.Is(a.Lines, verb.Nothing) && !j.cfg.SurvivesOnly && !j.mayBlock(op) {
+	// With no other answer to compare it to, silence is a hang, unless the command may block or the rerun allows it.
+	unanswered := verb.Has[*verb.Command](op) && a.Fault == nil && verb.Is(a.Lines, verb.Nothing)
+	if unanswered && !j.cfg.SurvivesOnly && !j.mayBlock(op) {
 		node, _, _ := strings.Cut(op.Step.Actor, "/")
 		a.Fault = &verdict.Fault{Kind: verdict.FaultHang, Node: node, Detail: "no reply to " + op.Name(), Timing: true}
 	}

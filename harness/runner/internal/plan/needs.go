@@ -77,7 +77,7 @@ func stepCapabilities(st *verb.Reading) (needs oracle.Capabilities) {
 	return needs
 }
 
-// savesSettings reports whether a step overwrites a server's configuration or ACL file. Those of a server that was already running are the user's.
+// savesSettings reports whether a step overwrites a server's configuration or ACL file. On a server that was already running, the user owns both files.
 func savesSettings(st *verb.Reading) bool {
 	saving := []string{"CONFIG REWRITE", "ACL SAVE"}
 	if row, isRow := st.Op.(*verb.Row); isRow {
