@@ -1,4 +1,4 @@
-# golangci-lint v2. What gofmt, go vet and internal/test/repotest say already is not said again.
+# golangci-lint v2. What gofmt, go vet and tests/repotest say already is not said again.
 version: "2"
 
 run:
@@ -71,11 +71,7 @@ linters:
       locale: US
       ignore-rules:
         - clas # in a test of a misspelled header key
-        # Released names and cause keys.
-        - behaviour
-        - colour
-        - dialled
-        - minimise
+        - behaviour # in cause keys
         # Redis's own texts.
         - cancelled
         - cancelling
@@ -125,7 +121,7 @@ linters:
       - path: _test\.go
         linters: [unparam, errcheck, forbidigo]
       # Programs that people run by hand print.
-      - path: ^(cmd|internal)/
+      - path: ^(cmd|tools|tests)/
         linters: [forbidigo]
 
 formatters:

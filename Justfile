@@ -18,7 +18,7 @@ replay DIR *ARGS:
 
 # Starts the case <area>/<what>, or records and checks it once it is written. See "Add a case" in CONTRIBUTING.md.
 add-case NAME *ARGS:
-    go run ./internal/tools/addcase {{ARGS}} {{quote(NAME)}}
+    go run ./tools/addcase {{ARGS}} {{quote(NAME)}}
 
 # The tests. SLOTDIFF_REQUIRE_ORACLE=1 makes a missing real Redis a failure.
 test:

@@ -1,4 +1,4 @@
-// Package cases (not meant for import) holds the scenario files of the suite, as data.
+// Package cases holds the scenario files of the suite, as data.
 package cases
 
 import "embed"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // splitCommand splits a command line into words as a shell does, without expanding anything. If the only quotes and

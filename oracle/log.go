@@ -2,11 +2,10 @@ package oracle
 
 import (
 	"bytes"
-	"io"
 	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 )
 
 // LogBuffer keeps a server's log in memory. Beyond 2 MiB its middle is dropped.
@@ -111,24 +110,6 @@ func (l *LogBuffer) Listen(want string, seen chan<- struct{}) func(p []byte) {
 		recent = recent[max(0, len(recent)-len(want)):]
 	}
 }
-
-// Follow copies r into the log until r ends or fails; see Listen.
-func (l *LogBuffer) Follow(r io.Reader, want string, seen chan<- struct{}) {
-	feed := l.Listen(want, seen)
-	buf := make([]byte, 4<<10)
-	for {
-		n, err := r.Read(buf)
-		if n > 0 {
-			feed(buf[:n])
-		}
-		if err != nil {
-			return
-		}
-	}
-}
-
-// Crashed reports whether the log has the report of a crash or a failed assertion.
-func Crashed(log string) bool { return isCrash(crash.Final(log)) }
 
 // isCrash excludes uncaught errors and leaks, because a program also prints those when it rejects its configuration and exits.
 func isCrash(r *crash.Report) bool {

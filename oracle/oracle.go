@@ -1,4 +1,4 @@
-// Package oracle (not meant for import) defines a server under slotdiff, however it is run. A [Driver] starts [Node] instances of one product
+// Package oracle defines a server under slotdiff, however it is run. A [Driver] starts [Node] instances of one product
 // and version, an [Identity] names exactly what was started, [Capabilities] lists the supported operations, and a [Spec] is a parsed --oracle
 // or --target value. The port allocator keeps concurrent runs apart.
 //
@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // Driver starts nodes of one product and version. It is safe for concurrent use.
@@ -122,11 +122,6 @@ type LogNotifier interface {
 	// Told returns a channel that is closed when the node next logs something.
 	Told() <-chan struct{}
 }
-
-// Telling is the former name of [LogNotifier].
-//
-// Deprecated: Use [LogNotifier].
-type Telling = LogNotifier
 
 // Housed is implemented by a node whose working directory is on this machine.
 type Housed interface {

@@ -13,9 +13,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/iotest"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 )
 
 // childEnv makes the test binary reserve a port and wait to be killed.
@@ -353,31 +352,6 @@ func TestLogBuffer(t *testing.T) {
 	}
 	if l.Mark() != len(all) || l.Since(len(all)-10) != string(all[len(all)-10:]) {
 		t.Error("marks are off after the middle was dropped")
-	}
-}
-
-func TestLogFollow(t *testing.T) {
-	for _, wrap := range []func(io.Reader) io.Reader{func(r io.Reader) io.Reader { return r }, iotest.OneByteReader, iotest.HalfReader} {
-		var l LogBuffer
-		seen := make(chan struct{})
-		text := "* Running\n* Ready to accept connections tcp\n* Ready to accept connections unix\n"
-		l.Follow(wrap(strings.NewReader(text)), "Ready to accept", seen)
-		select {
-		case <-seen:
-		default:
-			t.Error("the line was not seen")
-		}
-		if l.String() != text {
-			t.Errorf("log is %q", l.String())
-		}
-	}
-	var l LogBuffer
-	seen := make(chan struct{})
-	l.Follow(strings.NewReader("Ready to\naccept"), "Ready to accept", seen)
-	select {
-	case <-seen:
-		t.Error("seen what is not there")
-	default:
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
 // The range of client ports. They are never below the number of slots, so that a port in a transcript is not mistaken for a slot. Their bus

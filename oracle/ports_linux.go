@@ -5,7 +5,7 @@ package oracle
 import (
 	"golang.org/x/sys/unix"
 
-	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
 // setLockCommand takes an open-file-description lock: it excludes other processes, and the kernel drops it when this process ends, even

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
 // setLockCommand takes a POSIX record lock. It excludes other processes, and ends with this one or when it closes any descriptor of the

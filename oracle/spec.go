@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/references"
-	"github.com/slotdiff/slotdiff/internal/base/suggest"
+	"github.com/slotdiff/slotdiff/internal/suggest"
+	"github.com/slotdiff/slotdiff/oracle/references"
 )
 
 // The contract's series of Redis, the release that the cases are recorded from, and its image. Patch releases change answers, so any
@@ -15,12 +15,13 @@ import (
 const (
 	BaselineProduct = "redis"
 	BaselineVersion = "8.6"
-	RecordedVersion = references.DefaultVersion
-	BaselineImage   = BaselineProduct + ":" + RecordedVersion
+	BaselineImage   = BaselineProduct + ":" + references.DefaultVersion
 )
 
 // RecordedRelease returns the server that the cases are recorded from.
-func RecordedRelease() Identity { return Identity{Product: BaselineProduct, Version: RecordedVersion} }
+func RecordedRelease() Identity {
+	return Identity{Product: BaselineProduct, Version: references.DefaultVersion}
+}
 
 // Spec is the parsed value of --oracle or --target.
 type Spec struct {
@@ -53,9 +54,6 @@ const (
 	SpecRelease SpecKind = "release"
 )
 
-// Products lists the real servers that slotdiff can fetch.
-func Products() []string { return references.Products() }
-
 // SpecForm is one way of writing a Spec, for help texts and errors.
 type SpecForm struct{ Form, Means string }
 
@@ -63,7 +61,7 @@ type SpecForm struct{ Form, Means string }
 func SpecForms() []SpecForm {
 	return []SpecForm{
 		{"auto", "a container, else a process, else the recording; in CI, the same as live"},
-		{"live", "Redis " + RecordedVersion + " in a container, else as a process; never another release or the recording"},
+		{"live", "Redis " + references.DefaultVersion + " in a container, else as a process; never another release or the recording"},
 		{"container[:IMAGE [ARG...]]", "a container of IMAGE, " + BaselineImage + " by default; ARG as for cmd"},
 		{"process[:PATH]", "the redis-server at PATH; without PATH the one found or provisioned here"},
 		{"PRODUCT@VERSION", "a release of redis, valkey or redict from a package, an image or its archive: redis@7.4"},
@@ -154,8 +152,8 @@ func parseSpec(s string) (Spec, error) {
 func (s *Spec) setRelease(text string) error {
 	var at bool
 	s.Product, s.Version, at = strings.Cut(text, "@")
-	if !slices.Contains(Products(), s.Product) {
-		return fmt.Errorf("the product %q is none of %s", s.Product, strings.Join(Products(), ", "))
+	if !slices.Contains(references.Products(), s.Product) {
+		return fmt.Errorf("the product %q is none of %s", s.Product, strings.Join(references.Products(), ", "))
 	}
 	if _, ok := parseVersion(s.Version); at && !ok {
 		return fmt.Errorf("the version %q is not a dotted number such as %s", s.Version, BaselineVersion)

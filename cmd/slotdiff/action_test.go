@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // runAction runs the scripts of action.yml as GitHub does, in a job with that version of Go and with settings for its own server. It returns
@@ -87,11 +87,11 @@ func TestAction(t *testing.T) {
 		code          int
 		want, wantArg string
 	}{
-		{map[string]string{"reference": server, "args": "cluster/myid* --seed 7"}, verdict.ExitOK, " pass in ", "--new"},
-		{map[string]string{"reference": "recorded", "args": "broken.case"}, verdict.ExitDivergence, "::error file=broken.case", "recorded"},
-		{map[string]string{"reference": "recorded", "args": "broken.case", "base": "v0"}, verdict.ExitUsage, "--base v0: ", ""},
-		{map[string]string{"reference": "recorded", "args": "broken.case", "changed-since": "v0"}, verdict.ExitUsage, "--changed-since v0: ", ""},
-		{map[string]string{"reference": "recorded", "args": "broken.case", "baseline": "no such"}, verdict.ExitUsage, "no such", ""},
+		{map[string]string{"reference": server, "args": "cluster/myid* --seed 7"}, outcome.ExitOK, " pass in ", "--new"},
+		{map[string]string{"reference": "recorded", "args": "broken.case"}, outcome.ExitDifferent, "::error file=broken.case", "recorded"},
+		{map[string]string{"reference": "recorded", "args": "broken.case", "base": "v0"}, outcome.ExitNothing, "--base v0: ", ""},
+		{map[string]string{"reference": "recorded", "args": "broken.case", "changed-since": "v0"}, outcome.ExitNothing, "--changed-since v0: ", ""},
+		{map[string]string{"reference": "recorded", "args": "broken.case", "baseline": "no such"}, outcome.ExitNothing, "no such", ""},
 		{map[string]string{}, 1, "the input reference is missing", ""},
 	} {
 		tc.inputs["target"] = server
@@ -113,7 +113,7 @@ func TestActionDownloadsGoIfThatOfTheJobIsTooOld(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	inputs := map[string]string{"target": "cmd:./server.sh {conf}", "reference": "recorded", "args": "cluster/myid"}
-	if code, out, _, _ := runAction(t, "go1.20", inputs); code != verdict.ExitOK {
+	if code, out, _, _ := runAction(t, "go1.20", inputs); code != outcome.ExitOK {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
 }

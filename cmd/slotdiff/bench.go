@@ -10,19 +10,19 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/app/setup/servers"
 	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/commands"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
-	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/internal/app/servers"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
+	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // benchmark measures the speed of one fuzzer. It compares that with a ceiling: the speed of sending the same bytes over plain sockets.
 type benchmark struct {
 	name, doc string
-	run       func(ctx context.Context, s *sides.Sides, rounds int) ([]reading, error)
+	run       func(ctx context.Context, s *gate.Sides, rounds int) ([]reading, error)
 }
 
 // reading is one measured speed. goal is the fraction of the ceiling that the rate should reach on two idle cores.
@@ -63,8 +63,8 @@ func benchCommand() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&named.Oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&named.Target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
+	f.StringVar(&named.Oracle, "oracle", gate.DefaultOracle, "the reference server; see slotdiff oracle list")
+	f.StringVar(&named.Target, "target", gate.DefaultTarget, "the server under test, such as cmd:./my-server")
 	f.IntVar(&rounds, "rounds", rounds, "number of rounds; the median is reported")
 	f.BoolVar(&check, "check", false, "fail if a goal is missed")
 	cmd.AddCommand(benchNodeCommand())
@@ -110,7 +110,7 @@ func printReadings(w io.Writer, b benchmark, got []reading) (missed bool) {
 // benchEpisodes is how many episodes each pair of nodes runs per round.
 const benchEpisodes = 6
 
-func benchBus(ctx context.Context, s *sides.Sides, rounds int) ([]reading, error) {
+func benchBus(ctx context.Context, s *gate.Sides, rounds int) ([]reading, error) {
 	list, err := quirks.Load()
 	if err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func benchBus(ctx context.Context, s *sides.Sides, rounds int) ([]reading, error
 	return []reading{{"fenced", speed.Packets, speed.Ceiling, "packets/s", 0.85}}, nil
 }
 
-func benchCommands(ctx context.Context, s *sides.Sides, rounds int) (out []reading, err error) {
+func benchCommands(ctx context.Context, s *gate.Sides, rounds int) (out []reading, err error) {
 	for _, m := range []struct {
 		what     string
 		commands int

@@ -7,11 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/harness/load"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/nodebench"
-	"github.com/slotdiff/slotdiff/internal/app/servers"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/app/nodebench"
+	"github.com/slotdiff/slotdiff/app/nodebench/load"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/app/setup/servers"
+	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 func benchNodeCommand() *cobra.Command {
@@ -34,8 +35,8 @@ slows both servers in a round.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&named.Oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&named.Target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
+	f.StringVar(&named.Oracle, "oracle", gate.DefaultOracle, "the reference server; see slotdiff oracle list")
+	f.StringVar(&named.Target, "target", gate.DefaultTarget, "the server under test, such as cmd:./my-server")
 	f.IntVar(&b.Clients, "clients", b.Clients, "connections")
 	f.IntSliceVar(&b.Pipelines, "pipeline", b.Pipelines, "pipeline depths to measure")
 	f.StringSliceVar(&b.Commands, "only", b.Commands, "commands to measure")

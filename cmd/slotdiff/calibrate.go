@@ -12,12 +12,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	registry "github.com/slotdiff/slotdiff/harness/calibrate"
-	"github.com/slotdiff/slotdiff/internal/app/calibrate"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/selection"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/app/calibrate"
+	registry "github.com/slotdiff/slotdiff/app/calibrate/faults"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/app/setup/selection"
+	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // calibration holds the flags of calibrate.
@@ -107,7 +108,7 @@ func (c *calibration) mutantFlags(f *pflag.FlagSet) {
 }
 
 func (c *calibration) relayFlags(f *pflag.FlagSet) {
-	f.StringVar(&c.target, "target", defaultTarget, "the server behind the relay")
+	f.StringVar(&c.target, "target", gate.DefaultTarget, "the server behind the relay")
 }
 
 func (c *calibration) run(ctx context.Context, patterns []string) error {
@@ -115,7 +116,7 @@ func (c *calibration) run(ctx context.Context, patterns []string) error {
 	if err != nil {
 		return err
 	}
-	if !c.relay && c.target != "" && c.target != defaultTarget {
+	if !c.relay && c.target != "" && c.target != gate.DefaultTarget {
 		return errors.New("--target is only for calibrate relay; the other faults are injected into the bundled node")
 	}
 	var faults []registry.Fault

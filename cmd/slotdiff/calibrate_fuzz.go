@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	registry "github.com/slotdiff/slotdiff/harness/calibrate"
-	"github.com/slotdiff/slotdiff/internal/app/calibrate"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
+	"github.com/slotdiff/slotdiff/app/calibrate"
+	"github.com/slotdiff/slotdiff/app/calibrate/faults"
+	"github.com/slotdiff/slotdiff/app/fuzzing"
 )
 
 func calibrateFuzzCommand() *cobra.Command {
@@ -32,7 +32,7 @@ The sets tuning, held-out and data-loss have faults that no case catches. The de
 	return cmd
 }
 
-func (c *calibration) runFuzzers(ctx context.Context, faults []registry.Fault) error {
+func (c *calibration) runFuzzers(ctx context.Context, faults []faults.Fault) error {
 	o := c.fuzzing
 	if len(o.Fuzzers) == 0 || slices.ContainsFunc(o.Fuzzers, func(name string) bool { return !slices.Contains(fuzzing.Order, name) }) {
 		return fmt.Errorf("--fuzzers %s: want some of %s", strings.Join(o.Fuzzers, ","), strings.Join(fuzzing.Order, ", "))

@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/catalog"
+	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/catalog"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -42,7 +42,7 @@ func completeFlags(cmd *cobra.Command) *cobra.Command {
 	servers = append(servers, "debian:redis@7.0", "debian:redis@8.0", "debian:redis@8.6", "debian:valkey@9", "redis@7.4", "recorded:any")
 	for flag, words := range map[string][]string{
 		"oracle": servers, "target": servers, "format": {"text", "json", "github"},
-		"mode": {runner.Strict, runner.Hardened, gate.Both}, "mixes": {string(scenario.MixesListed), string(scenario.MixesAll)},
+		"mode": {verdict.Strict, verdict.Hardened, gate.Both}, "mixes": {string(scenario.MixesListed), string(scenario.MixesAll)},
 	} {
 		if cmd.Flags().Lookup(flag) == nil {
 			continue

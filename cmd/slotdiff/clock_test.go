@@ -11,7 +11,7 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -47,7 +47,7 @@ func writeFaulty(t *testing.T, dir, variables string) {
 func TestCrashInTheProbeOfTheClockDoesNotPass(t *testing.T) {
 	t.Parallel()
 	dir, run := withRedis(t)
-	setuptest.Write(t, filepath.Join(dir, "probe.trace"), string(setuptest.Read(t, "../../fuzz/swarm/internal/drive/probe.trace")))
+	setuptest.Write(t, filepath.Join(dir, "probe.trace"), string(setuptest.Read(t, "../../fuzz/swarm/drive/probe.trace")))
 	const swarm = "fuzz swarm --replay probe.trace --execs 1 --target cmd:./faulty "
 	writeFaulty(t, dir, "FAULT=assert TRIGGER=SRANDMEMBER ONLY_VIRTUAL=1")
 	run(swarm+"--new --oracle cmd:./redis", 2, "UNCLEAR the target cannot take turns: a simple trace fails there: assertion pubsub.c")

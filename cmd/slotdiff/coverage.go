@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/app/calibrate"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/app/setup/selection"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/app/calibrate"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/selection"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 )
 
 func coverageCommand() *cobra.Command {

@@ -9,16 +9,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/app/coverage/rediscov"
+	"github.com/slotdiff/slotdiff/app/running"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/app/setup/reporting"
+	"github.com/slotdiff/slotdiff/app/setup/selection"
+	"github.com/slotdiff/slotdiff/app/setup/servers"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/rediscov"
-	"github.com/slotdiff/slotdiff/internal/app/reporting"
-	"github.com/slotdiff/slotdiff/internal/app/running"
-	"github.com/slotdiff/slotdiff/internal/app/selection"
-	"github.com/slotdiff/slotdiff/internal/app/servers"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	verdictoutcome "github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // redisCoverage holds the flags of coverage redis.
@@ -30,7 +30,7 @@ type redisCoverage struct {
 
 func coverageRedisCommand() *cobra.Command {
 	c := redisCoverage{suite: running.Options{
-		Servers: servers.Flags{Target: defaultTarget}, Rules: gate.Options{Mode: runner.Strict}, Seed: 1,
+		Servers: servers.Flags{Target: gate.DefaultTarget}, Rules: gate.Options{Mode: verdict.Strict}, Seed: 1,
 		Output: reporting.Options{Dir: evidence.DefaultDir, Format: "text"},
 	}}
 	cmd := &cobra.Command{
@@ -77,7 +77,7 @@ func (c *redisCoverage) run(cmd *cobra.Command, patterns []string) error {
 	var outcome error
 	if !c.reportOnly {
 		// The coverage counters are valid even if the run has found differences, but not if it did not finish.
-		if outcome = c.runCases(cmd, dir, patterns); exit.Code(outcome) == verdict.ExitUsage || exit.IsOfRerun(outcome) {
+		if outcome = c.runCases(cmd, dir, patterns); exit.Code(outcome) == verdictoutcome.ExitNothing || exit.IsOfRerun(outcome) {
 			return outcome
 		}
 	}

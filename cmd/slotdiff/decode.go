@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/traffic"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/app/traffic"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 func decodeCommand() *cobra.Command {

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/app/traffic"
 	fixture "github.com/slotdiff/slotdiff/fixtures/bus"
-	"github.com/slotdiff/slotdiff/harness/capture"
-	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/app/traffic"
+	"github.com/slotdiff/slotdiff/harness/peer/capture"
+	"github.com/slotdiff/slotdiff/internal/textfile"
 )
 
 func decoded(t *testing.T, input []byte) string {

@@ -6,17 +6,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/app/doctor"
+	"github.com/slotdiff/slotdiff/app/setup/reporting"
+	"github.com/slotdiff/slotdiff/app/setup/selection"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/internal/app/doctor"
-	"github.com/slotdiff/slotdiff/internal/app/reporting"
-	"github.com/slotdiff/slotdiff/internal/app/selection"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
+	"github.com/slotdiff/slotdiff/internal/transport"
 )
 
 func doctorCommand() *cobra.Command {
@@ -50,7 +49,7 @@ as addr:, and refuses one that is in use.`,
 			if err != nil {
 				return err
 			}
-			s, err := rules.Open(ctx, sides.Options{Oracle: gate.Recorded, Target: target, Progress: say})
+			s, err := rules.Open(ctx, gate.Servers{Oracle: gate.Recorded, Target: target, Progress: say})
 			if err != nil {
 				return err
 			}
@@ -63,7 +62,7 @@ as addr:, and refuses one that is in use.`,
 			return doctor.Write(ctx, safetext.Writer{W: cmd.OutOrStdout()}, cfg, cases, run, progress)
 		},
 	}
-	cmd.Flags().StringVar(&target, "target", defaultTarget, "the server under test")
+	cmd.Flags().StringVar(&target, "target", gate.DefaultTarget, "the server under test")
 	featureFlags(cmd.Flags(), &flags)
 	return cmd
 }

@@ -14,12 +14,12 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/slotdiff/slotdiff/internal/app/selection"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/portion"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/test/excusetest"
+	"github.com/slotdiff/slotdiff/app/setup/selection"
+	"github.com/slotdiff/slotdiff/fuzz/campaign/portion"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/tests/excusetest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -129,7 +129,7 @@ func runExcuseScene(t *testing.T, s excuseScene, kind refkind.Kind, fault excuse
 		return "fuzz swarm --replay a.trace --execs 1"
 	}
 	setuptest.Write(t, filepath.Join(dir, "baseline.txt"), "")
-	setuptest.Write(t, filepath.Join(dir, "probe.trace"), string(setuptest.Read(t, "../../fuzz/swarm/internal/drive/probe.trace")))
+	setuptest.Write(t, filepath.Join(dir, "probe.trace"), string(setuptest.Read(t, "../../fuzz/swarm/drive/probe.trace")))
 	if s.reworded != "" {
 		writeFaulty(t, dir, s.variables(s.reworded, fault))
 		mustRun(replay(s.reworded)+flags+" --update-baseline", outcome.ExitOK, "1 new entry")

@@ -12,13 +12,13 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slotdiff/slotdiff/app/running"
+	"github.com/slotdiff/slotdiff/app/running/fuzzphase"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
-	"github.com/slotdiff/slotdiff/internal/app/running"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/test/flawed"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/tests/flawed"
 )
 
 // marker is in the report of every crash of a flawed server.
@@ -78,7 +78,7 @@ func TestNoFailureGoesUnjudged(t *testing.T) {
 				return failing(t, sound, "", "test $? = 0 || exit; echo '==7==Processing thread 7.'; crash")
 			},
 		} {
-			for who, want := range map[string]int{"target": verdict.ExitDivergence, "both": verdict.ExitOK} {
+			for who, want := range map[string]int{"target": outcome.ExitDifferent, "both": outcome.ExitOK} {
 				run(c.name+"/"+place+"/"+who, func(t *testing.T) {
 					if c.inCI != "all" && c.inCI != place {
 						longtest.Skip(t)
@@ -107,7 +107,7 @@ func TestTurnsPublishNoShippedCrash(t *testing.T) {
 	w, server := publicWorkspace(t), buildMock(t)(flawed.Server{Crashes: "SET"})
 	code, out := w.tool(t, "fuzz", "--fuzzers=commands,cases", "--parallel=1", "--max-time=10s", "--new", "--oracle", server, "--target", server)
 	files := setuptest.FilesWith(t, w.dir, marker)
-	if code == verdict.ExitDivergence || files != nil || strings.Contains(out, marker) || !strings.Contains(out, "withheld") {
+	if code == outcome.ExitDifferent || files != nil || strings.Contains(out, marker) || !strings.Contains(out, "withheld") {
 		t.Errorf("exit code %d; the marker is in %s\n%s", code, files, out)
 	}
 }
@@ -121,7 +121,7 @@ func TestOldReportHidesNoNewOneFromTheSwarm(t *testing.T) {
 	old, next := failing(t, sound, fmt.Sprintf(report, "aged"), ""), failing(t, sound, fmt.Sprintf(report, "aged")+fmt.Sprintf(report, "fresh"), "")
 	w.write(t, "one.trace", "swarm 1\nnodes master\nmaster/c do PING\n")
 	code, out := w.tool(t, "fuzz", "swarm", "--replay", "one.trace", "--execs", "1", "--new", "--oracle", old, "--target", next)
-	if code != verdict.ExitDivergence || !regexp.MustCompile(`(?s)cause [^\n]*fresh.*\ninherited [^\n]*aged`).MatchString(out) {
+	if code != outcome.ExitDifferent || !regexp.MustCompile(`(?s)cause [^\n]*fresh.*\ninherited [^\n]*aged`).MatchString(out) {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
 }
@@ -136,9 +136,9 @@ func TestWhatARunWithholds(t *testing.T) {
 		args []string
 		want int
 	}{
-		"a crash that came once":           {[]string{"--new", "--oracle", sound, "--target", once}, verdict.ExitUnknown},
-		"a crash without a reference":      {[]string{"--oracle", "recorded", "--target", crashing}, verdict.ExitDivergence},
-		"one that the reference has later": {[]string{"two.case", "--new", "--oracle", spec(flawed.Server{Crashes: "LLEN"}), "--target", crashing}, verdict.ExitDivergence},
+		"a crash that came once":           {[]string{"--new", "--oracle", sound, "--target", once}, outcome.ExitInconclusive},
+		"a crash without a reference":      {[]string{"--oracle", "recorded", "--target", crashing}, outcome.ExitDifferent},
+		"one that the reference has later": {[]string{"two.case", "--new", "--oracle", spec(flawed.Server{Crashes: "LLEN"}), "--target", crashing}, outcome.ExitDifferent},
 	} {
 		w := publicWorkspace(t)
 		w.write(t, "two.case", "node a\n----\nok\n\na LLEN k\n----\n")

@@ -9,15 +9,15 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/test/flawed"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/tests/flawed"
 )
 
 // buildHook returns the topology hook of a flawed server that is managed.
 func buildHook(t *testing.T) string {
 	t.Helper()
-	return shellquote.Join(setuptest.Build(t, t.TempDir(), "../../internal/tools/standin"), "hook")
+	return shellquote.Join(setuptest.Build(t, t.TempDir(), "../../tools/standin"), "hook")
 }
 
 // wantRun runs slotdiff. Its output must match each pattern, and none of those that begin with "!".
@@ -117,7 +117,7 @@ func TestRefusalIsNoListing(t *testing.T) {
 func TestGatePassesAfterItsUpdate(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
-	mock := setuptest.Build(t, t.TempDir(), "../../internal/test/mock")
+	mock := setuptest.Build(t, t.TempDir(), "../../tests/mock")
 	const text = "node a\n----\nok\n\na ECHO trigger\n----\n-MOVED 866 a.example:1\n\na ECHO b\n----\n\"b\"\n"
 	for target, says := range map[string]string{
 		buildMock(t)(flawed.Server{WrongRole: true, Malformed: "ECHO"}): `!varies`,

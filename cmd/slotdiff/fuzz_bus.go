@@ -6,11 +6,10 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/garbage"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 )
 
 func fuzzBusCommand() *fuzzer {
@@ -58,7 +57,7 @@ func packetsCommand(use campaignUse) *fuzzer {
 		}
 		open := bus.Open
 		if use.TargetOnly {
-			open = garbage.Open
+			open = bus.OpenGarbage
 		}
 		e, err := open(ctx, env, lanes)
 		if err != nil {

@@ -8,12 +8,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/fuzzing"
+	"github.com/slotdiff/slotdiff/app/replay"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -43,7 +44,7 @@ See docs/reference/fuzzing.md.`
 // campaignFlags adds the flags that all campaigns share.
 func campaignFlags(cmd *cobra.Command, o *fuzzing.Options, use campaignUse) {
 	fl := cmd.Flags()
-	o.Servers.Oracle, o.Servers.Target, o.Workers = string(oracle.SpecRecorded), defaultTarget, 1
+	o.Servers.Oracle, o.Servers.Target, o.Workers = string(oracle.SpecRecorded), gate.DefaultTarget, 1
 	if use.InProcess == nil || use.TargetOnly {
 		campaignServerFlags(fl, o, use)
 	}
@@ -81,7 +82,7 @@ func campaignFlags(cmd *cobra.Command, o *fuzzing.Options, use campaignUse) {
 
 func campaignServerFlags(fl *pflag.FlagSet, o *fuzzing.Options, use campaignUse) {
 	if !use.TargetOnly {
-		fl.StringVar(&o.Servers.Oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
+		fl.StringVar(&o.Servers.Oracle, "oracle", gate.DefaultOracle, "the reference server; see slotdiff oracle list")
 		fl.BoolVar(&o.Servers.Control, "control", false, "use a second instance of the reference as the target, which must find nothing")
 		newFlag(fl, &o.Rules)
 		fl.BoolVar(&o.Rules.FailFlaky, "fail-flaky", false, "also exit with 1 for a failure of the target that did not reproduce")
@@ -91,7 +92,7 @@ func campaignServerFlags(fl *pflag.FlagSet, o *fuzzing.Options, use campaignUse)
 	} else {
 		garbageFlags(fl, o)
 	}
-	fl.StringVar(&o.Servers.Target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
+	fl.StringVar(&o.Servers.Target, "target", gate.DefaultTarget, "the server under test, such as cmd:./my-server")
 	featureFlags(fl, &o.Rules)
 	fl.StringVar(&o.Corpus, "corpus", "", "`folder` of seed cases to use in addition to the suite")
 	fl.IntVar(&o.Workers, "workers", 6, "findings to confirm and reduce in parallel") // workers mostly wait
@@ -126,7 +127,7 @@ func replayOfBug(cmd *cobra.Command, o fuzzing.Options, file string) string {
 	if old := cmd.Flags().Lookup("upgrade-from"); old != nil && old.Changed && s != nil && s.Fuzzer == "cluster" {
 		words = append(words, "--upgrade-from", old.Value.String())
 	}
-	if o.Servers.Target != defaultTarget {
+	if o.Servers.Target != gate.DefaultTarget {
 		words = append(words, "--target", o.Servers.Target)
 	}
 	return evidence.CommandLine(words...)

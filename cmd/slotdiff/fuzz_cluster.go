@@ -11,14 +11,15 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/fuzzing"
+	"github.com/slotdiff/slotdiff/app/replay"
+	"github.com/slotdiff/slotdiff/app/setup/reporting"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cluster"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/plan"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/app/reporting"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 )
 
 // clusterFuzz holds the flags of fuzz cluster, and the engine and the server of --upgrade-from that the command has
@@ -75,9 +76,9 @@ See docs/reference/cluster.md.`,
 }
 
 func (c *clusterFuzz) flags(fl *pflag.FlagSet) {
-	fl.IntVar(&c.opts.Plan.Shards, "masters", cluster.MinShards, fmt.Sprintf("masters in each cluster, %d to %d", cluster.MinShards, cluster.MaxShards))
-	fl.IntVar(&c.opts.Plan.Replicas, "replicas", 0, fmt.Sprintf("replicas of each master, 0 to %d (default: each seed draws 1 or 2)", cluster.MaxReplicas))
-	fl.StringVar(&c.faults, "faults", "all", "`kinds` of fault: all, none, or some of "+strings.ReplaceAll(cluster.AllFaults.String(), ",", ", "))
+	fl.IntVar(&c.opts.Plan.Shards, "masters", plan.MinShards, fmt.Sprintf("masters in each cluster, %d to %d", plan.MinShards, plan.MaxShards))
+	fl.IntVar(&c.opts.Plan.Replicas, "replicas", 0, fmt.Sprintf("replicas of each master, 0 to %d (default: each seed draws 1 or 2)", plan.MaxReplicas))
+	fl.StringVar(&c.faults, "faults", "all", "`kinds` of fault: all, none, or some of "+strings.ReplaceAll(plan.All.String(), ",", ", "))
 	fl.StringVar(&c.upgradeFrom, "upgrade-from", "", "start every node as this `server`, then replace them one at a time by the target")
 	fl.BoolVar(&c.opts.Plan.Rollback, "rollback", false, "with --upgrade-from: go back to the old version afterwards")
 	fl.StringVar(&c.replay, "replay", "", "run only the schedule in this `file`")
@@ -100,10 +101,10 @@ func reduceFor(fl *pflag.FlagSet, d time.Duration) {
 func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 	fl, p := c.cmd.Flags(), &c.opts.Plan
 	switch {
-	case p.Shards < cluster.MinShards || p.Shards > cluster.MaxShards:
-		return fmt.Errorf("--masters %d: want %d to %d", p.Shards, cluster.MinShards, cluster.MaxShards)
-	case p.Replicas < 0 || p.Replicas > cluster.MaxReplicas:
-		return fmt.Errorf("--replicas %d: want 0 to %d", p.Replicas, cluster.MaxReplicas)
+	case p.Shards < plan.MinShards || p.Shards > plan.MaxShards:
+		return fmt.Errorf("--masters %d: want %d to %d", p.Shards, plan.MinShards, plan.MaxShards)
+	case p.Replicas < 0 || p.Replicas > plan.MaxReplicas:
+		return fmt.Errorf("--replicas %d: want 0 to %d", p.Replicas, plan.MaxReplicas)
 	case c.opts.Workers < 0:
 		return fmt.Errorf("--parallel %d: want at least 1, or 0 to choose automatically", c.opts.Workers)
 	case p.Rollback && c.upgradeFrom == "":
@@ -130,7 +131,7 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 	if c.upgradeFrom == "" {
 		return nil
 	}
-	old, err := sides.OpenSpec(ctx, "--upgrade-from", c.upgradeFrom, reporting.Lines(c.cmd.ErrOrStderr()))
+	old, err := gate.OpenSpec(ctx, "--upgrade-from", c.upgradeFrom, reporting.Lines(c.cmd.ErrOrStderr()))
 	if err == nil && old.Recorded() {
 		return errors.New("--upgrade-from: a recording cannot be upgraded; name a server")
 	} else if err == nil {

@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/fuzzing"
+	"github.com/slotdiff/slotdiff/app/setup/reporting"
+	"github.com/slotdiff/slotdiff/app/setup/vocabulary"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/commands"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
-	"github.com/slotdiff/slotdiff/internal/app/reporting"
-	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 )
 
 func fuzzCommandsCommand() *fuzzer {

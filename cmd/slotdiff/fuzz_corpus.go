@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/fuzz/corpus"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/harness/vectors"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/fuzz/bus/vectors"
+	"github.com/slotdiff/slotdiff/fuzz/input/corpus"
 )
 
 func fuzzCorpusCommand() *cobra.Command {

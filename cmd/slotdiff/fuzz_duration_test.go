@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 )
 
 // timedEngine notes how much time its campaign has, and ends it.

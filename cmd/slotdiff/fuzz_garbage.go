@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/leaks"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 )
 
 // leakPackets is how many packets the leak check sends without --execs.

@@ -10,20 +10,19 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/fuzzing"
+	"github.com/slotdiff/slotdiff/app/setup/vocabulary"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
-	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/internal/harness/addition"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 const swarmDuration = time.Minute
 
 func fuzzSwarmCommand() *fuzzer {
 	var file string
-	var engine swarm.Engine
+	var engine *swarm.Engine
 	var rules gate.Options
 	return campaignCommand(campaignUse{
 		short: "Use many features at once on a real cluster",
@@ -60,7 +59,7 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 				return nil
 			},
 			Engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
-				opts := swarm.Options{Describe: vocabulary.ForSwarm, File: file}
+				opts := swarm.OpenOptions{Describe: vocabulary.ForSwarm, File: file}
 				if env.Oracle == nil && file == "" {
 					opts.Describe = vocabulary.ForSwarmAlone
 				}
@@ -75,7 +74,7 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 					return nil, fmt.Errorf("fuzz swarm: %w", err)
 				}
 				if rules.AllowAdditions {
-					engine.(addition.Allower).AllowAdditions()
+					engine.AllowAdditions()
 				}
 				return engine, nil
 			},
@@ -105,7 +104,7 @@ func serverWords(opts *campaign.Options) []string {
 		flags = append(flags, "--oracle", t.OracleFlag)
 	}
 	if t.Oracle == t.Target {
-		flags = append(flags, "--target", cmp.Or(t.OracleFlag, defaultOracle))
+		flags = append(flags, "--target", cmp.Or(t.OracleFlag, gate.DefaultOracle))
 	} else if t.TargetFlag != "" {
 		flags = append(flags, "--target", t.TargetFlag)
 	}

@@ -13,10 +13,10 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/test/enginetest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/enginetest"
 )
 
 // withEngine runs slotdiff with a stand-in for the engine. Docker's configuration is in the directory config.

@@ -10,12 +10,12 @@ import (
 	"github.com/kballard/go-shellquote"
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/app/importer"
+	"github.com/slotdiff/slotdiff/app/importer/session"
+	"github.com/slotdiff/slotdiff/app/setup/reporting"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/app/importer"
-	"github.com/slotdiff/slotdiff/internal/app/reporting"
-	sessions "github.com/slotdiff/slotdiff/internal/app/session"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/textfile"
 )
 
 func importCommand() *cobra.Command {
@@ -100,7 +100,7 @@ of these lines at its place. A NODE is a port or HOST:PORT.
 }
 
 // readTopology reads the value of --topology, or the file that it names. It returns nil for an empty value.
-func readTopology(value string) (*sessions.Topology, error) {
+func readTopology(value string) (*session.Topology, error) {
 	if value == "" {
 		return nil, nil //nolint:nilnil // the flag is optional
 	}
@@ -111,12 +111,12 @@ func readTopology(value string) (*sessions.Topology, error) {
 		}
 		value = string(text)
 	}
-	return sessions.ParseTopology(value)
+	return session.ParseTopology(value)
 }
 
 func openImport(cmd *cobra.Command, name string) (input, error) {
 	if info, err := os.Stat(name); name != "-" && err == nil && (info.IsDir() || strings.HasSuffix(name, ".manifest")) {
-		data, err := sessions.ReadMultiPart(name, maxInput)
+		data, err := session.ReadMultiPart(name, maxInput)
 		return inMemory(data), err
 	}
 	return openInput(name, cmd.InOrStdin())

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/app/reporting"
-	"github.com/slotdiff/slotdiff/internal/app/running"
-	"github.com/slotdiff/slotdiff/internal/app/selection"
+	"github.com/slotdiff/slotdiff/app/replay"
+	"github.com/slotdiff/slotdiff/app/running"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/app/setup/reporting"
+	"github.com/slotdiff/slotdiff/app/setup/selection"
 )
 
 // The process in the namespace has reported everything, so the first one only passes its exit code on.

@@ -8,12 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/harness/pack"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/lever"
-	"github.com/slotdiff/slotdiff/internal/app/selection"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/harness/basis"
+	"github.com/slotdiff/slotdiff/app/lever"
+	"github.com/slotdiff/slotdiff/app/pack"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/app/setup/selection"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/node/server"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
@@ -50,7 +49,7 @@ does not pay off, or off although it would.`,
 			if fileutil.InCheckout() {
 				root = "."
 			}
-			if r.Basis, err = basis.Of(root, cases); err != nil {
+			if r.Basis, err = pack.BasisOf(root, cases); err != nil {
 				return fmt.Errorf("lever: %w", err)
 			}
 			fmt.Fprintf(w, "comparing %d random routing decisions ...\n", decisions)

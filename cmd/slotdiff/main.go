@@ -1,5 +1,5 @@
 // Command slotdiff tests on the wire whether a Redis Cluster server behaves like Redis. This package parses flags and prints results;
-// the work of each command is in a package of internal/app. See the README for a tour, and `slotdiff --help` for the commands.
+// the work of each command is in a package of app. See the README for a tour, and `slotdiff --help` for the commands.
 package main
 
 import (
@@ -19,13 +19,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/replay"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/cmd/slotdiff/internal/asnode"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/base/ownbug"
-	"github.com/slotdiff/slotdiff/internal/base/resources"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/base/suggest"
+	"github.com/slotdiff/slotdiff/internal/ownbug"
+	"github.com/slotdiff/slotdiff/internal/resources"
+	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/suggest"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 

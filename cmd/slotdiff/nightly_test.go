@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // The nightly workflow runs for two nights, with one short episode on the bundled node in each.
@@ -80,7 +80,7 @@ func TestNightlyWorkflow(t *testing.T) {
 		return sum
 	}
 	first, second := night("20000000001"), night("20000000002")
-	stored := git(maintainer, "cd bugs && git pull -q && cat */bug.txt "+bugs.IndexFile)
+	stored := git(maintainer, "cd bugs && git pull -q && cat */bug.txt "+tracker.IndexFile)
 	if !strings.Contains(stored, "# 20000000001\n# 20000000002") || !strings.Contains(stored, "## Open (1)") {
 		t.Errorf("the edits or the index are lost:\n%s", stored)
 	}

@@ -6,14 +6,14 @@ import (
 	"io"
 	"os"
 
+	"github.com/slotdiff/slotdiff/app/running/salvage"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/peer/guard"
+	"github.com/slotdiff/slotdiff/harness/peer/packettext"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/salvage"
-	"github.com/slotdiff/slotdiff/internal/base/ownbug"
-	"github.com/slotdiff/slotdiff/internal/harness/guard"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/packettext"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/ownbug"
 )
 
 // This file reports the failures of slotdiff's own code, as opposed to those of a server. The work runs in a child process, the worker, so that the

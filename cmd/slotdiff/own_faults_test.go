@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/base/ownbug"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/ownbug"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // injected has one-line faults, each of which the variable FAULT turns on. A fault follows the first line of its function.
@@ -27,9 +27,9 @@ var injected = []struct{ file, function, code string }{
 	{"node/cluster/failure.go", "func (n *Node) handleFail(", `if fault == "core-panic" { _ = sender.flags }`},
 	{"fuzz/bus/solo_finding.go", "func (ln *solo) episode(", `if fault == "own" { panic("in an episode") }`},
 	{"fuzz/bus/solo.go", "func (ln *solo) begin(", `if fault == "stray" { go panic("in a goroutine"); select {} }`},
-	{"harness/runner/internal/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "own" && op.Times > 1 { panic("in a case") }`},
-	{"harness/runner/internal/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "stray" && op.Times > 1 { go panic("beside a case"); select {} }`},
-	{"harness/runner/internal/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "stuck" && op.Times > 1 { interruptSelf(); select {} }`},
+	{"harness/runner/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "own" && op.Times > 1 { panic("in a case") }`},
+	{"harness/runner/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "stray" && op.Times > 1 { go panic("beside a case"); select {} }`},
+	{"harness/runner/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "stuck" && op.Times > 1 { interruptSelf(); select {} }`},
 }
 
 // buildWithFaults builds slotdiff, and with it the bundled node, with the injected faults.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // firstPackets has one episode, with the first unsafe case and the first leg of the tour.

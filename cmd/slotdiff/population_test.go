@@ -12,16 +12,14 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
+	"github.com/slotdiff/slotdiff/app/doctor"
+	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/app/doctor"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/test/flawed"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/tests/flawed"
 )
 
 const usualSeeds = "1-2"
@@ -31,7 +29,7 @@ var population = flag.String("population", usualSeeds, "the `FIRST-LAST` seeds o
 // buildMock returns a function that names a flawed server for a flag.
 func buildMock(t *testing.T) func(flawed.Server) string {
 	t.Helper()
-	mock := setuptest.Build(t, t.TempDir(), "../../internal/test/mock")
+	mock := setuptest.Build(t, t.TempDir(), "../../tests/mock")
 	return func(s flawed.Server) string {
 		text, _ := json.Marshal(s) // it has only strings and flags
 		return "cmd:" + shellquote.Join(mock, "flawed", strings.Trim(string(text), "{}")) + " {conf}"
@@ -106,9 +104,9 @@ var errorLine = regexp.MustCompile(`(?m)^(slotdiff: |goroutine )`)
 // wantNoBlame fails if the target is blamed, or the tool has not come to a result.
 func wantNoBlame(t *testing.T, code int, out string) {
 	t.Helper()
-	if t.Logf("exit code %d", code); code == verdict.ExitDivergence || errorLine.MatchString(out) {
+	if t.Logf("exit code %d", code); code == outcome.ExitDifferent || errorLine.MatchString(out) {
 		t.Errorf("against itself:\n%s", out)
-	} else if code != verdict.ExitOK {
+	} else if code != outcome.ExitOK {
 		t.Log(out)
 	}
 }
@@ -146,11 +144,11 @@ func (y young) isRedUntilUpdated(t *testing.T) {
 	w.write(t, "own.case", text+"\na ECHO works\n----\n\"works\"\n")
 	builds := []string{"run", "own.case", "--new", "--oracle", y.spec, "--target", y.regressed}
 	code, out := w.tool(t, builds...)
-	if code != verdict.ExitDivergence || !strings.Contains(out, "+regressed") {
+	if code != outcome.ExitDifferent || !strings.Contains(out, "+regressed") {
 		t.Fatalf("a regression: exit code %d\n%s", code, out)
 	}
 	replay := regexp.MustCompile(`(?m)^  replay  (.*)`).FindStringSubmatch(out)[1]
-	if code, out := w.run(t, "sh", replay); code != verdict.ExitDivergence || !strings.Contains(out, "+regressed") {
+	if code, out := w.run(t, "sh", replay); code != outcome.ExitDifferent || !strings.Contains(out, "+regressed") {
 		t.Errorf("%s: exit code %d\n%s", replay, code, out)
 	}
 	gates := [][]string{builds}
@@ -158,12 +156,12 @@ func (y young) isRedUntilUpdated(t *testing.T) {
 		gates = append(gates, append([]string{"run", "--oracle", "recorded", "--target", y.spec}, y.cases()...))
 	}
 	args := append(gates[int(y.seed)%len(gates)], "--baseline", "baseline.txt")
-	if code, update := w.tool(t, append(args, "--update-baseline")...); code != verdict.ExitOK {
+	if code, update := w.tool(t, append(args, "--update-baseline")...); code != outcome.ExitOK {
 		// Against a recording, no entry accepts a crash, and the server may be able to run neither case.
 		if t.Logf("the update exits with %d", code); slices.Contains(args, "--new") || errorLine.MatchString(update) {
 			t.Error(update)
 		}
-	} else if code, out := w.tool(t, args...); code != verdict.ExitOK {
+	} else if code, out := w.tool(t, args...); code != outcome.ExitOK {
 		t.Errorf("exit code %d after the update\n%s\n%s", code, update, out)
 	}
 }
@@ -174,7 +172,7 @@ func (y young) hasWhatDoctorSays(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := rules.Open(t.Context(), sides.Options{Oracle: gate.Recorded, Target: y.spec})
+		s, err := rules.Open(t.Context(), gate.Servers{Oracle: gate.Recorded, Target: y.spec})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -232,7 +230,7 @@ func TestYoungShapes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			code, out := plainWorkspace(t).tool(t, "fuzz", "--fuzzers", fuzzers, "--new", "--execs=1", "--fail-fast", "--max-reduce-time=1s",
 				"--oracle", spec(tc.reference), "--target", spec(flawed.Server{Malformed: "COMMAND"}))
-			if (code == verdict.ExitOK) != tc.leftOut || strings.Contains(out, "commands  left out") != tc.leftOut {
+			if (code == outcome.ExitOK) != tc.leftOut || strings.Contains(out, "commands  left out") != tc.leftOut {
 				t.Errorf("exit code %d\n%s", code, out)
 			}
 		})
@@ -240,7 +238,7 @@ func TestYoungShapes(t *testing.T) {
 	t.Run("its own bus and no ROLE", func(t *testing.T) {
 		server := spec(flawed.Server{OwnBus: true, Missing: []string{"ROLE"}})
 		code, out := plainWorkspace(t).tool(t, "fuzz", "cases", "-v", "--new", "--oracle", server, "--target", server, "--execs=1", "--batch=3")
-		if code != verdict.ExitOK || strings.Contains(out, "ROLE says") || !strings.Contains(out, string(outcome.ReferenceLacks)) {
+		if code != outcome.ExitOK || strings.Contains(out, "ROLE says") || !strings.Contains(out, string(outcome.ReferenceLacks)) {
 			t.Errorf("exit code %d\n%s", code, out)
 		}
 	})
@@ -250,7 +248,7 @@ func TestDoctorSuggestsAHookWithoutGossip(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	server := buildMock(t)(flawed.Server{OwnBus: true, Missing: []string{"CLUSTER MEET"}})
-	if code, out := plainWorkspace(t).tool(t, "doctor", "--target", server); code != verdict.ExitOK || !strings.Contains(out, "--topology-hook") {
+	if code, out := plainWorkspace(t).tool(t, "doctor", "--target", server); code != outcome.ExitOK || !strings.Contains(out, "--topology-hook") {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
 }

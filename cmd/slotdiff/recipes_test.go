@@ -16,10 +16,10 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // The recipes of docs/ci run as in their CI systems: each job in a directory of its own, shards as processes at once, and what
@@ -153,7 +153,7 @@ func shards(t *testing.T, n int, run func(i int) (int, string)) {
 	}
 	wg.Wait()
 	slices.Sort(codes)
-	if codes[n-1] != verdict.ExitDivergence || n > 1 && codes[n-2] != 0 {
+	if codes[n-1] != outcome.ExitDifferent || n > 1 && codes[n-2] != 0 {
 		t.Errorf("exit codes %v, want one 1", codes)
 	}
 }
@@ -161,7 +161,7 @@ func shards(t *testing.T, n int, run func(i int) (int, string)) {
 // wantMerged wants a merged result of all cases below dir.
 func wantMerged(t *testing.T, dir string, code int, out string) {
 	t.Helper()
-	if code != verdict.ExitDivergence || !strings.Contains(out, "slotdiff replay broken.case") {
+	if code != outcome.ExitDifferent || !strings.Contains(out, "slotdiff replay broken.case") {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
 	b := setuptest.Read(t, filepath.Join(dir, "latest", "summary.json"))

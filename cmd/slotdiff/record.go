@@ -7,16 +7,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/app/recording"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/app/setup/reporting"
+	"github.com/slotdiff/slotdiff/app/setup/selection"
+	"github.com/slotdiff/slotdiff/app/setup/servers"
+	"github.com/slotdiff/slotdiff/app/setup/vocabulary"
+	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/recording"
-	"github.com/slotdiff/slotdiff/internal/app/reporting"
-	"github.com/slotdiff/slotdiff/internal/app/selection"
-	"github.com/slotdiff/slotdiff/internal/app/servers"
-	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -61,7 +61,7 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 				return err
 			}
 			job.Out, job.Warn = safetext.Writer{W: cmd.OutOrStdout()}, reporting.Lines(cmd.ErrOrStderr())
-			chosen, err := sides.OpenSpec(ctx, "--oracle", server, job.Warn)
+			chosen, err := gate.OpenSpec(ctx, "--oracle", server, job.Warn)
 			if err != nil {
 				return err
 			}

@@ -11,20 +11,21 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/fuzz/bugs"
-	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/app/fuzzing"
+	"github.com/slotdiff/slotdiff/app/replay"
+	"github.com/slotdiff/slotdiff/app/running"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/app/setup/selection"
+	"github.com/slotdiff/slotdiff/app/setup/servers"
+	"github.com/slotdiff/slotdiff/fuzz/campaign/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/app/running"
-	"github.com/slotdiff/slotdiff/internal/app/selection"
-	"github.com/slotdiff/slotdiff/internal/app/servers"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 func reduceCommand() *cobra.Command {
@@ -45,8 +46,8 @@ needs no reference.`,
 		ValidArgsFunction: completeCases,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			opt.Output.Format, opt.Parallel = "text", 1
-			if opt.Rules.Mode != runner.Strict {
-				return fmt.Errorf("--mode %s: findings are reduced only in %s mode", opt.Rules.Mode, runner.Strict)
+			if opt.Rules.Mode != verdict.Strict {
+				return fmt.Errorf("--mode %s: findings are reduced only in %s mode", opt.Rules.Mode, verdict.Strict)
 			}
 			if err := opt.Check(); err != nil {
 				return err
@@ -68,8 +69,8 @@ needs no reference.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&opt.Servers.Oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&opt.Servers.Target, "target", defaultTarget, "the server under test")
+	f.StringVar(&opt.Servers.Oracle, "oracle", gate.DefaultOracle, "the reference server; see slotdiff oracle list")
+	f.StringVar(&opt.Servers.Target, "target", gate.DefaultTarget, "the server under test")
 	f.StringVar(&opt.Rules.Mode, "mode", "strict", "strict: the target must match Redis byte for byte")
 	seedFlag(f, &opt.Seed)
 	f.DurationVar(&budget, "max-time", reduce.DefaultBudget, "stop after this time")

@@ -11,13 +11,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/replay"
+	"github.com/slotdiff/slotdiff/app/running"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/app/running"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/transport"
 )
 
 func replayCommand() *cobra.Command {
@@ -66,7 +66,7 @@ for run, except with --bisect:
 	}
 	cmd.Flags().BoolVar(&bisect, "bisect", false, "exit as git bisect run expects: 0 good, 1 bad, 125 could not test")
 	runFlags(cmd.Flags(), &opt)
-	cmd.Flags().StringVar(&opt.Servers.Target, "target", defaultTarget, "the server under test")
+	cmd.Flags().StringVar(&opt.Servers.Target, "target", gate.DefaultTarget, "the server under test")
 	cmd.Flags().String("upgrade-from", "", "the old `server`, for a schedule with a rolling upgrade")
 	newFlag(cmd.Flags(), &opt.Rules)
 	additionsFlag(cmd.Flags(), &opt.Rules)

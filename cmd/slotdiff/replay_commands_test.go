@@ -14,10 +14,10 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -65,7 +65,7 @@ func printedCommands(t *testing.T, dir, output string) (all []printed, sources s
 		case "README.md":
 			for _, m := range replayLine.FindAllStringSubmatch(string(setuptest.Read(t, file)), -1) {
 				source := "page"
-				if bugs.IsFolder(filepath.Dir(file)) {
+				if tracker.IsFolder(filepath.Dir(file)) {
 					source = "bug"
 				}
 				add(source, filepath.Dir(file), m[1])
@@ -99,7 +99,7 @@ func TestReplayCommandsTellTheTruth(t *testing.T) {
 	oracletest.Release(t, "redis", "8.6.3")
 	bin := t.TempDir()
 	writeFaulty(t, bin, "FAULT=assert")
-	flawedNode := "exec " + setuptest.Build(t, bin, "../../internal/test/mock") + " flawed "
+	flawedNode := "exec " + setuptest.Build(t, bin, "../../tests/mock") + " flawed "
 	node, redis, asserts := flawedNode+"''", "exec "+shellquote.Join(oracletest.Binary(t).Argv...), "exec "+filepath.Join(bin, "faulty")
 	var (
 		wrongAnswer   = builds{flawedNode + `'"Regressed":true'`, node}
@@ -261,7 +261,7 @@ func TestReplayReportsABugThatStrikesOnce(t *testing.T) {
 // The command that reduce prints has the flags that it was given.
 func TestReplayCommandOfAReducedCase(t *testing.T) {
 	t.Parallel()
-	flawedNode := "exec " + setuptest.Build(t, t.TempDir(), "../../internal/test/mock") + " flawed "
+	flawedNode := "exec " + setuptest.Build(t, t.TempDir(), "../../tests/mock") + " flawed "
 	target := builds{flawedNode + `'"Regressed":true'`, flawedNode + "''"}
 	w := plainWorkspace(t, "BUILD=faulty")
 	target.write(t, w.dir)

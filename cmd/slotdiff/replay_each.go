@@ -7,12 +7,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/fuzz/bugs"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/app/running"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/app/replay"
+	"github.com/slotdiff/slotdiff/app/running"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // This file replays the folders that stand for several inputs: a bug with its variants, and a campaign with its findings.
@@ -42,8 +42,8 @@ func inputsOf(cmd *cobra.Command, args []string, bisect bool) []string {
 	switch {
 	case len(args) > 1:
 		return nil
-	case bugs.IsFolder(args[0]):
-		return bugs.Reproducers(args[0])
+	case tracker.IsFolder(args[0]):
+		return tracker.Reproducers(args[0])
 	case bisect:
 		return nil
 	}

@@ -7,13 +7,13 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/app/fuzzing"
+	"github.com/slotdiff/slotdiff/app/replay"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/campaign/bugs"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // replaySaved replays a trace or a schedule. If it was saved for a bug, it first says whether that very bug is still there.

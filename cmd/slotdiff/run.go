@@ -8,14 +8,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/app/replay"
+	"github.com/slotdiff/slotdiff/app/running"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/app/setup/selection"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/regression"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/app/running"
-	"github.com/slotdiff/slotdiff/internal/app/selection"
-	"github.com/slotdiff/slotdiff/internal/harness/profile"
+	"github.com/slotdiff/slotdiff/harness/scenario/profile"
 )
 
 func runCommand() *cobra.Command {
@@ -89,7 +89,7 @@ stands for its fixed bugs.
 	runFlags(cmd.Flags(), &opt)
 	retryFlags(cmd.Flags(), &opt.Rules)
 	shardFlags(cmd.Flags(), &opt)
-	cmd.Flags().StringVar(&opt.Servers.Target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
+	cmd.Flags().StringVar(&opt.Servers.Target, "target", gate.DefaultTarget, "the server under test, such as cmd:./my-server")
 	newFlag(cmd.Flags(), &opt.Rules)
 	additionsFlag(cmd.Flags(), &opt.Rules)
 	cmd.Flags().StringVar(&opt.Servers.Base, "base", "", "the git `revision` of the reference; not needed if it was built in a separate checkout")
@@ -124,7 +124,7 @@ func completeRequest(cmd *cobra.Command, args []string, o running.Options, r *ru
 	if r.Args = args; r.Failed != nil && r.Failed.Named {
 		r.Args = args[1:]
 	}
-	r.Tests = regression.Tests{
+	r.Tests = running.RegressionTests{
 		Find: func(file string) (*replay.Saved, error) { return findSaved(cmd, file) },
 		RunFuzzer: func(s *replay.Saved, alone bool, collect func(*campaign.Summary) error, more ...string) error {
 			return runSavedQuietly(cmd, s, alone, collect, more...)

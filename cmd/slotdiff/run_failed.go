@@ -14,11 +14,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/replay"
+	"github.com/slotdiff/slotdiff/app/running"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/app/setup/reporting"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/app/reporting"
-	"github.com/slotdiff/slotdiff/internal/app/running"
+	"github.com/slotdiff/slotdiff/harness/gate"
 )
 
 // repeatedFlags are the flags that --failed takes over from the earlier run: those that say what is tested and how it is judged. The other flags
@@ -78,7 +79,7 @@ func lastRun(opt *running.Options, sameTarget bool) (string, error) {
 	for _, e := range slices.Backward(entries) {
 		dir := filepath.Join(opt.Output.Dir, e.Name())
 		flags, _, err := flagsOfRun(dir)
-		target := defaultTarget
+		target := gate.DefaultTarget
 		for _, f := range flags {
 			if f.Name == "target" {
 				target = f.Value

@@ -6,25 +6,19 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/coverage/untested"
+	"github.com/slotdiff/slotdiff/app/replay"
+	"github.com/slotdiff/slotdiff/app/running"
+	"github.com/slotdiff/slotdiff/app/setup/reporting"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/app/reporting"
-	"github.com/slotdiff/slotdiff/internal/app/running"
-	"github.com/slotdiff/slotdiff/internal/app/untested"
-)
-
-// These are the defaults of flags. A replay command leaves out a flag that has its default value.
-const (
-	defaultOracle = sides.DefaultOracle
-	defaultTarget = sides.DefaultTarget
+	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 // runFlags adds the flags that run, control and replay share.
 func runFlags(f *pflag.FlagSet, o *running.Options) {
-	f.StringVar(&o.Servers.Oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&o.Rules.Mode, "mode", runner.Strict,
+	f.StringVar(&o.Servers.Oracle, "oracle", gate.DefaultOracle, "the reference server; see slotdiff oracle list")
+	f.StringVar(&o.Rules.Mode, "mode", verdict.Strict,
 		"strict: the target must match Redis byte for byte; hardened: it may differ where it logs an allowed defense against bad input; "+
 			"both: strict, then hardened")
 	seedFlag(f, &o.Seed)

@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/running"
+	"github.com/slotdiff/slotdiff/app/running/fuzzphase"
+	"github.com/slotdiff/slotdiff/app/setup/selection"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
-	"github.com/slotdiff/slotdiff/internal/app/running"
-	"github.com/slotdiff/slotdiff/internal/app/selection"
 )
 
 // episodeFlags adds the flags for the episodes of fuzz swarm and fuzz bus in a run of two builds.

@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/app/fuzzing"
+	"github.com/slotdiff/slotdiff/app/replay"
+	"github.com/slotdiff/slotdiff/app/setup/servers"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/app/servers"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // This file translates the flags of replay, reduce and run into those of the fuzzer that runs a saved trace or schedule.
@@ -100,7 +100,7 @@ func runSavedQuietly(from *cobra.Command, s *replay.Saved, alone bool, collect f
 	f.SetOut(io.Discard)
 	f.opt.Quiet = true
 	sum, err := f.run()
-	if collect != nil && sum != nil && sum.ExitCode != verdict.ExitUsage {
+	if collect != nil && sum != nil && sum.ExitCode != outcome.ExitNothing {
 		return collect(sum)
 	}
 	return fuzzing.ExitError(sum, err)

@@ -13,8 +13,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/node/server"
 )
 
@@ -37,7 +37,7 @@ func TestScripts(t *testing.T) {
 	// The scripts start servers hundreds of times, and these small programs start much faster than this executable.
 	bin := t.TempDir()
 	setuptest.Build(t, bin, "../slotnode")
-	setuptest.Build(t, bin, "../../internal/test/mock")
+	setuptest.Build(t, bin, "../../tests/mock")
 	// Outside a checkout the bundled node cannot be built, and go would take a while to say so.
 	setuptest.WriteProgram(t, filepath.Join(bin, "go"), "#!/bin/sh\nexit 1\n")
 	params := testscript.Params{

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // In a checkout, --coverage builds the bundled node with counters. Its nodes share processes, which never exit.

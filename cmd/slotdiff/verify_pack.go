@@ -7,11 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/harness/pack"
-	"github.com/slotdiff/slotdiff/internal/app/exit"
-	"github.com/slotdiff/slotdiff/internal/app/packreplay"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/app/pack"
+	"github.com/slotdiff/slotdiff/app/setup/exit"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 func verifyPackCommand() *cobra.Command {
@@ -44,7 +43,7 @@ and scenario ran in both modes. Needs a checkout and the go command, but not Red
 				return nil
 			}
 			for _, line := range contract.ReplayCommands() {
-				if err := packreplay.Run(cmd.Context(), w, line); err != nil {
+				if err := pack.Replay(cmd.Context(), w, line); err != nil {
 					return exit.Failed(fmt.Errorf("verify-pack: %w", err))
 				}
 			}

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
-	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
+	"github.com/slotdiff/slotdiff/harness/peer/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -23,7 +23,7 @@ func (s *side) blank(b []byte) []byte {
 		v.SetPort(busgen.NodePort)
 	}
 	if v.CPort() == s.cport {
-		v.SetCPort(busgen.NodePort + busgen.BusOffset)
+		v.SetCPort(busgen.NodePort + bus.PortIncrement)
 	}
 	v.SetOffset(0)
 	v.SetState(bus.StateOK)

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/internal/base/parallel"
-	"github.com/slotdiff/slotdiff/internal/base/rounds"
+	"github.com/slotdiff/slotdiff/internal/parallel"
+	"github.com/slotdiff/slotdiff/internal/rounds"
 )
 
 // Speed is in packets a second. Packets is the rate of the complete fuzzer on both sides. Ceiling is the rate of the same episodes,

@@ -3,11 +3,11 @@ package bus
 import (
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/buscase"
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/buscase"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // caseOf renders the case for a failure, which may be nil.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/harness/peer/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 

@@ -1,4 +1,4 @@
-// Package bus (not meant for import) fuzzes the cluster bus. It generates episodes of packets from seeds, sends the same bytes to Redis and to
+// Package bus fuzzes the cluster bus. It generates episodes of packets from seeds, sends the same bytes to Redis and to
 // the target, and reports each difference as a case.
 //
 // Package busgen generates the episodes, and its model predicts how many answers to wait for. If both sides deviate from the model in the same

@@ -10,16 +10,17 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/ownbug"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/ownbug"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -369,7 +370,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 			r.candidate.Asked, r.candidate.Key = &triage.Answer{OnBoth: true}, f.inheritedKey()
 		case f.bothHang && e.referenceKind() == refkind.OtherBuild: // the input or the machine may be to blame
 			r.candidate = report(false)
-			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, triage.HangOfBoth(e.gate != nil), "hang of both sides"
+			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = causekey.TargetHang, triage.HangOfBoth(e.gate != nil), "hang of both sides"
 		case f.kind.OfOracle() && e.referenceKind() == refkind.OtherBuild:
 			r.candidate = report(false)
 		default:

@@ -11,14 +11,15 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
 
 // forgetful is a node whose nodes.conf has a wrong epoch.
@@ -86,17 +87,17 @@ func TestEpisodesFindFaults(t *testing.T) {
 	for _, tc := range []struct {
 		what           string
 		oracle, target oracle.Driver
-		kind           triage.Kind
+		kind           cause.Kind
 		note           string
 	}{
-		{"another answer", redis, oracletest.Server(t, "redis", "7.0"), triage.Divergence, "p/out answers"},
-		{"another state", redis, wrongEpoch, triage.Divergence, "currentEpoch"},
-		{"crash", redis, crashes, triage.TargetCrash, "target: crash"},
-		{"crash of the oracle", crashes, redis, triage.OracleCrash, "oracle: crash"},
-		{"does not restart", redis, refuses, triage.Invariant, "corrupted cluster config file"},
-		{"oracle does not restart", refuses, redis, triage.OracleCorrupt, "corrupted cluster config file"},
-		{"starts as another", redis, losesID, triage.Invariant, "as another node"},
-		{"starts and does not answer", redis, closesClients, triage.Invariant, "does not answer once it has started"},
+		{"another answer", redis, oracletest.Server(t, "redis", "7.0"), causekey.Divergence, "p/out answers"},
+		{"another state", redis, wrongEpoch, causekey.Divergence, "currentEpoch"},
+		{"crash", redis, crashes, causekey.TargetCrash, "target: crash"},
+		{"crash of the oracle", crashes, redis, causekey.OracleCrash, "oracle: crash"},
+		{"does not restart", redis, refuses, cause.Invariant, "corrupted cluster config file"},
+		{"oracle does not restart", refuses, redis, causekey.OracleCorrupt, "corrupted cluster config file"},
+		{"starts as another", redis, losesID, cause.Invariant, "as another node"},
+		{"starts and does not answer", redis, closesClients, cause.Invariant, "does not answer once it has started"},
 	} {
 		e := openEngine(t, campaign.Env{Oracle: tc.oracle, Target: tc.target}, 1)
 		ep := busgen.Generate(3, false, nil)

@@ -13,21 +13,22 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
-	"github.com/slotdiff/slotdiff/internal/test/excusetest"
+	"github.com/slotdiff/slotdiff/harness/step/packetmatrix"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
+	"github.com/slotdiff/slotdiff/tests/excusetest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -127,7 +128,7 @@ ok
 // wait for a lost reply tenfold on a busy machine.
 func runUnsafeCase(ctx context.Context, t *testing.T, cfg runner.Config) (r excusetest.Result) {
 	t.Helper()
-	cfg.Seed, cfg.Mode = 1, runner.Strict
+	cfg.Seed, cfg.Mode = 1, verdict.Strict
 	var report strings.Builder
 	for _, c := range []*scenario.Case{
 		casetest.Parse(t, "answers_meet.case", answersMeet),

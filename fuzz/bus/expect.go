@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
-	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
 )
 
 // modelTimeout is how long both sides may miss a prediction in the same way before the model counts as wrong.

@@ -6,17 +6,18 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	failures "github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // failure is a difference, crash, hang or broken invariant in an episode.
 type failure struct {
-	kind triage.Kind
+	kind cause.Kind
 	difference
 	op int // the last op that was performed
 }
@@ -64,7 +65,7 @@ func ofBoth(f [2]*failure) *failure {
 	if oracle == nil || target == nil {
 		return cmp.Or(oracle, target)
 	}
-	if oracle.kind == triage.OracleHang && target.kind == triage.TargetHang {
+	if oracle.kind == causekey.OracleHang && target.kind == causekey.TargetHang {
 		oracle.bothHang = true
 		return oracle
 	}
@@ -93,21 +94,21 @@ func (s *side) broke(sep, message string) difference {
 func (f *failure) inheritedKey() string {
 	first, _, _ := strings.Cut(f.text, "\n")
 	_, text, _ := strings.Cut(first, " ")
-	text, _, _ = strings.Cut(cause.Fold(text), ` "`) // Fold leaves only an unclosed quotation
+	text, _, _ = strings.Cut(safetext.Fold(text), ` "`) // Fold leaves only an unclosed quotation
 	return cmp.Or(f.exit, text)
 }
 
 // signature is equal for most hits of one bug. It consists of the kind, the text without values, and the fields that differ.
 func (f *failure) signature() string {
-	if f.kind != triage.Divergence {
+	if f.kind != causekey.Divergence {
 		first, _, _ := strings.Cut(f.text, "\n")
-		return string(f.kind) + " " + cause.Fold(first)
+		return string(f.kind) + " " + safetext.Fold(first)
 	}
 	if !f.persistent.IsZero() {
 		return "a packet differs in " + f.persistent.String()
 	}
 	fields := f.lines.fields()
-	return strings.TrimSpace(cause.Fold(linkName.ReplaceAllString(f.text, "a link")) + " " + strings.Join(fields[:min(3, len(fields))],
+	return strings.TrimSpace(safetext.Fold(linkName.ReplaceAllString(f.text, "a link")) + " " + strings.Join(fields[:min(3, len(fields))],
 		","))
 }
 
@@ -156,5 +157,5 @@ func sameSymptom(a, b *failure) bool {
 
 // sameSubject reports whether two differences are about the same thing, whatever their values.
 func sameSubject(a, b *failure) bool {
-	return a.about == b.about || cause.Fold(a.text) == cause.Fold(b.text)
+	return a.about == b.about || safetext.Fold(a.text) == safetext.Fold(b.text)
 }

@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 )
 
 func TestSignatureNamesTheWordsThatDiffer(t *testing.T) {
 	lines := firstDifference("PONG\nepoch=1 port=2 master\n", "PONG\nepoch=3 port=2 slave\n")
-	f := failure{kind: triage.Divergence, difference: difference{lines: lines, text: "p/out answers " + lines.String()}}
+	f := failure{kind: causekey.Divergence, difference: difference{lines: lines, text: "p/out answers " + lines.String()}}
 	if got := f.signature(); !strings.HasSuffix(got, " epoch,word c") {
 		t.Error(got)
 	}
@@ -35,7 +35,7 @@ func TestCaseShowsWhatDiffers(t *testing.T) {
 		{difference{answers: &link, text: "other answers"}, "link=out show=extensions\n", "a/sub"},
 		{difference{text: link.String() + " answers, says a server in its log"}, "snapshot a conf\n", "link=out show=extensions"},
 	} {
-		text := string(scenario.Format(caseOf(e, &failure{triage.Divergence, tc.found, last}, nil, &gaps{})))
+		text := string(scenario.Format(caseOf(e, &failure{causekey.Divergence, tc.found, last}, nil, &gaps{})))
 		if !strings.Contains(text, tc.want) || strings.Contains(text, tc.not) {
 			t.Errorf("%+v: want %q and not %q in\n%s", tc.found, tc.want, tc.not, text)
 		}

@@ -8,10 +8,11 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
 
 // Known bugs and the cases in fixtures/findings correspond one to one.
@@ -26,7 +27,7 @@ func TestEveryQuirkHasItsCase(t *testing.T) {
 			t.Errorf("%s: %v", q.Name, err)
 			continue
 		}
-		if err := runner.Check(c); err != nil {
+		if err := verb.Check(c); err != nil {
 			t.Errorf("%s: %v", q.Name, err)
 		}
 	}
@@ -46,7 +47,7 @@ func TestRestartFindingsReproduce(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	cfg := runner.Config{
-		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Seed: 1, Mode: runner.Strict, Proven: new(runner.Proven),
+		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Seed: 1, Mode: verdict.Strict, Proven: new(runner.Proven),
 		TrustRecording: true,
 	}
 	for _, name := range []string{"shard_id_short", "shard_id_short", "hostname_blank"} {

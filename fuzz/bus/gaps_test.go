@@ -6,14 +6,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
 
 // Redis without the commands that young servers lack is compared with Redis, on the lanes and as a case, and does not differ.
@@ -45,7 +46,7 @@ func TestMissingCommandsAreLeftOut(t *testing.T) {
 	if packets < 500 {
 		t.Errorf("%d packets were compared", packets)
 	}
-	c, err := runner.Validate(caseOf(busgen.Options{Gaps: e.gaps.forEpisodes()}.Shortest(1), nil, e.hidden, &e.gaps))
+	c, err := verb.Validate(caseOf(busgen.Options{Gaps: e.gaps.forEpisodes()}.Shortest(1), nil, e.hidden, &e.gaps))
 	if err != nil {
 		t.Fatal(err)
 	}

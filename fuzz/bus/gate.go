@@ -5,16 +5,16 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
-	"github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/fuzz/campaign/portion"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/twin"
+	"github.com/slotdiff/slotdiff/harness/bugs"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/ownbug"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/portion"
+	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/ownbug"
 )
 
 // In a gate, an episode has a fixed amount of work: the packets that its seed generates, and its share of the unsafe cases and of the tour. The tour

@@ -6,17 +6,18 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/crash"
-	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	failures "github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 )
 
 // health returns a crash or hang of either side, or nil.
 func (ln *lane) health(op int, note string) *failure {
-	crashed := [2]triage.Kind{triage.OracleCrash, triage.TargetCrash}
-	hang := [2]triage.Kind{triage.OracleHang, triage.TargetHang}
+	crashed := [2]cause.Kind{causekey.OracleCrash, causekey.TargetCrash}
+	hang := [2]cause.Kind{causekey.OracleHang, causekey.TargetHang}
 	var errs [2]error
 	var wg sync.WaitGroup
 	for i, s := range ln.sides {
@@ -42,7 +43,7 @@ func (ln *lane) health(op int, note string) *failure {
 		f.log, failed[i] = s.node.Log(), f
 		s.stop()
 	}
-	if f := failed[1]; failed[0] == nil && f != nil && f.kind == triage.TargetHang { // no driver sees a hang, and this run may be a reduction's
+	if f := failed[1]; failed[0] == nil && f != nil && f.kind == causekey.TargetHang { // no driver sees a hang, and this run may be a reduction's
 		register.BuildOf(ln.sides[1].driver).Add(ln.sides[1].background(), failures.Hang, f.log)
 	}
 	return ln.ofBoth(failed)
@@ -51,7 +52,7 @@ func (ln *lane) health(op int, note string) *failure {
 // corruption returns a sanitizer's report or a broken invariant of either side, or nil.
 func (ln *lane) corruption(op int) *failure {
 	var failed [2]*failure
-	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
+	for i, kind := range []cause.Kind{causekey.OracleCorrupt, cause.Invariant} {
 		s := ln.sides[i]
 		if report := crash.Survived(s.node); report != nil {
 			d := difference{text: s.name + ": logged " + report.Key(), report: report.Key(), log: s.node.Log(), failed: failures.Logged(report.Identity())}

@@ -7,17 +7,18 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
-	"github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/twin"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/peer/guard"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/guard"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -75,7 +76,7 @@ func attempts(c *scenario.Case) int {
 	if c.Header.RedisBug.Effect != "crash" {
 		return 1
 	}
-	for _, p := range runner.Packets(c) {
+	for _, p := range verb.Packets(c) {
 		if guard.Check(bus.Redis, p.Frame).Rule == bus.RuleExtOutOfBounds {
 			return 5
 		}
@@ -141,7 +142,7 @@ func runUntilFailure(ctx context.Context, c *scenario.Case, cfg runner.Config, t
 // reachedBy returns the coverage and the number of the packets that a run of a case has sent.
 func (e *Engine) reachedBy(c *scenario.Case, res *verdict.Result) (tokens map[string]bool, packets uint64) {
 	var reached busgen.Coverage
-	for _, p := range runner.Packets(c) {
+	for _, p := range verb.Packets(c) {
 		if slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return st.Line == p.Step.Line }) {
 			reached.Frame(e.gaps.Dialect, p.Frame)
 			packets++

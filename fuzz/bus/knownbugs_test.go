@@ -8,11 +8,12 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
 
 func knownBug(t *testing.T, name string) *scenario.Case {
@@ -33,7 +34,7 @@ func twoBuilds(t *testing.T, reference, target oracle.Driver) *Engine {
 func TestKnownBugIsInheritedOnlyIfBothBuildsShowIt(t *testing.T) {
 	t.Parallel()
 	redis, node := oracletest.Redis(t), oracletest.Bundled(t)
-	for name, kind := range map[string]triage.Kind{"own-master": triage.TargetHang, "wide-extension": triage.TargetCrash, "hostname-control": triage.Invariant} {
+	for name, kind := range map[string]cause.Kind{"own-master": causekey.TargetHang, "wide-extension": causekey.TargetCrash, "hostname-control": cause.Invariant} {
 		for build, reference := range map[string]oracle.Driver{"with the bug": redis, "without it": node} {
 			t.Run(name+" and a reference "+build, func(t *testing.T) {
 				t.Parallel()

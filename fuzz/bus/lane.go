@@ -11,12 +11,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
-	"github.com/slotdiff/slotdiff/harness/client"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/observe/state"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -230,7 +231,7 @@ func (ln *lane) failureOf(op int, d difference) *failure {
 	if d.none() {
 		return nil
 	}
-	return cmp.Or(ln.health(op, d.text), &failure{triage.Divergence, d, op})
+	return cmp.Or(ln.health(op, d.text), &failure{causekey.Divergence, d, op})
 }
 
 // command sends both nodes a command with canonical IDs and ports, and compares the replies.
@@ -309,7 +310,7 @@ func (ln *lane) check(ctx context.Context, op int, compare func() (difference, e
 		return f, err
 	}
 	// A list of nodes that cannot be read cannot be sorted or masked either, so it differs even between equal servers.
-	return cmp.Or(ln.corruption(op), &failure{triage.Divergence, d, op}), nil
+	return cmp.Or(ln.corruption(op), &failure{causekey.Divergence, d, op}), nil
 }
 
 // explain returns the crash or hang behind a state comparison that gave note or err. If both servers are healthy, an error of the
@@ -327,11 +328,11 @@ func (ln *lane) explain(op int, note string, err error) (*failure, error) {
 	if missing, ok := errors.AsType[*unanswered](err); ok && !isClosed(ln.sides[1].quit) {
 		ln.sides[1].stop() // its connection is out of step
 		d := difference{about: "state", text: "the target does not show its state: " + note, overdue: errors.Is(missing.error, os.ErrDeadlineExceeded)}
-		return &failure{triage.Divergence, d, op}, nil
+		return &failure{causekey.Divergence, d, op}, nil
 	}
 	if garbled, ok := errors.AsType[*unreadable](err); ok {
 		var failed [2]*failure
-		for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
+		for i, kind := range []cause.Kind{causekey.OracleCorrupt, cause.Invariant} {
 			if s := ln.sides[i]; i == 0 || garbled.both {
 				s.stop() // its connection is out of step
 				failed[i] = &failure{kind, s.broke(": ", "a reply about its state is not RESP"), op}

@@ -5,16 +5,19 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -75,7 +78,7 @@ func TestCrashDuringReset(t *testing.T) {
 	}
 	_, _ = ln.sides[1].pipeline([]string{"DEBUG", "SEGFAULT"})
 	<-ln.sides[1].node.Done()
-	if f := ln.cleanUp(7); f == nil || f.kind != triage.TargetCrash || f.op != 7 || ln.clean {
+	if f := ln.cleanUp(7); f == nil || f.kind != causekey.TargetCrash || f.op != 7 || ln.clean {
 		t.Errorf("%+v, clean %v", f, ln.clean)
 	}
 	if f, err := ln.run(t.Context(), busgen.Generate(2, false, nil), false); f != nil || err != nil {
@@ -183,11 +186,11 @@ func TestFactIsFoundAndReplays(t *testing.T) {
 	if found == nil {
 		t.Fatal("no difference")
 	}
-	c, err := runner.Validate(caseOf(ep, found, nil, &gaps{}))
+	c, err := verb.Validate(caseOf(ep, found, nil, &gaps{}))
 	if err != nil {
 		t.Fatal(err)
 	}
-	res := runner.Run(t.Context(), c, runner.Config{Oracle: redis, Target: target, Mode: runner.Strict, Explore: true, SkipEnd: true})
+	res := runner.Run(t.Context(), c, runner.Config{Oracle: redis, Target: target, Mode: verdict.Strict, Explore: true, SkipEnd: true})
 	if key, _ := triage.Judge(nil, c, res); key != "divergence snapshot: channels" {
 		t.Errorf("%s replays as %q: %s", found.text, key, res.Cause)
 	}

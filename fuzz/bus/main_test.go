@@ -3,7 +3,7 @@ package bus
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }

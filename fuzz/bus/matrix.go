@@ -4,15 +4,15 @@ import (
 	"context"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/twin"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/packetmatrix"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // This file decides which packets of the packet matrix (the sheets in cases/packets) go to which side. The recorded answers of Redis say which

@@ -14,14 +14,16 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/harness/step/packetmatrix"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -155,12 +157,12 @@ func TestUndefinedPacketsAreComparedUnlessTheReferenceVaries(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		reference, target slip
-		want              triage.Kind
+		want              cause.Kind
 		counted           outcomes.Outcome
 	}{
-		"a stable reference shows a changed answer":    {noSlip, acceptsMissingExtension, triage.Divergence, ""},
+		"a stable reference shows a changed answer":    {noSlip, acceptsMissingExtension, causekey.Divergence, ""},
 		"a varying reference hides it":                 {varying(), acceptsMissingExtension, "", outcomes.Unstable},
-		"a varying reference does not hide a crash":    {varying(), crashing, triage.TargetCrash, outcomes.Unstable},
+		"a varying reference does not hide a crash":    {varying(), crashing, causekey.TargetCrash, outcomes.Unstable},
 		"a reference that crashes hides these packets": {crashing, acceptsMissingExtension, "", outcomes.ReferenceStops},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -192,7 +194,7 @@ func TestPacketThatCorruptsBothBuildsIsInherited(t *testing.T) {
 	redis := oracletest.Redis(t)
 	e := twoBuilds(t, redis, redis)
 	_, found := sent(t, new(slippingNetwork), func(ctx context.Context, b *batch) []result { return e.runSheets(ctx, b, []sheetJob{job}) })
-	if len(found) != 1 || found[0].Kind != triage.Invariant || !found[0].Asked.IsInherited() {
+	if len(found) != 1 || found[0].Kind != cause.Invariant || !found[0].Asked.IsInherited() {
 		t.Errorf("want one inherited corruption, got %+v", found)
 	}
 }

@@ -9,9 +9,10 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -90,7 +91,7 @@ func plainShape(s string) string {
 func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 	var failed [2]*failure
 	var confs [2][]byte
-	kinds := [2]triage.Kind{triage.OracleCorrupt, triage.Invariant}
+	kinds := [2]cause.Kind{causekey.OracleCorrupt, cause.Invariant}
 	for i, kind := range kinds {
 		s := ln.sides[i]
 		if !s.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) || !ln.gaps.savesConf() {

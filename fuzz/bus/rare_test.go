@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
 
 // No run of the case shows the wrong packet. Between two builds it is then rare, so a bug that shows in one packet of a campaign is missed. It does
@@ -40,7 +40,7 @@ func TestWrongPacketThatItsCaseDoesNotShow(t *testing.T) {
 				ln.sides[1].driver, ln.headerDiff = d, nil
 			}
 			tri := triage.New(triage.Options{Oracle: d, Target: fuzztest.Configured(d), OnlyNew: true})
-			var g *triage.Group
+			var g *triage.Finding
 			for range tc.episodes {
 				c := e.seen.candidate(f.signature(), func(shrink bool) *triage.Candidate {
 					c, _ := e.comparedCandidate(t.Context(), ln, onePing(), f, shrink)

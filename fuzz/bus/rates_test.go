@@ -7,14 +7,16 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
-	"github.com/slotdiff/slotdiff/internal/test/ratetest"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
+	"github.com/slotdiff/slotdiff/tests/ratetest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -32,9 +34,9 @@ func TestErrorRatesOfPackets(t *testing.T) {
 			lanes <- unopenedSolo(d, &e.gaps, nil)
 			return lanes
 		}
-		e.references, e.reducers.pools = pool(s.Reference), map[triage.Kind]chan *solo{triage.TargetCrash: pool(s.Target)}
+		e.references, e.reducers.pools = pool(s.Reference), map[cause.Kind]chan *solo{causekey.TargetCrash: pool(s.Target)}
 		out, err := unopenedSolo(s.Target, &e.gaps, nil).run(ctx, input)
-		if err != nil || out.kind != triage.TargetCrash {
+		if err != nil || out.kind != causekey.TargetCrash {
 			t.Fatalf("%+v, %v", out, err)
 		}
 		ended, end := context.WithCancel(campaign.WithOvertime(ctx))

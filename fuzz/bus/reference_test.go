@@ -12,18 +12,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/state"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/observe/state"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -79,7 +81,7 @@ func TestCrashDuringAReductionHasItsInput(t *testing.T) {
 	out, err := e.solos[0].run(t.Context(), soloInput{steps: []busgen.Step{
 		{Do: busgen.DoSend, Link: ping.Link, Frame: ping.Frame}, {Do: busgen.DoSend, Link: ping.Link, Frame: fatal.Frame},
 	}})
-	if err != nil || out.kind != triage.TargetCrash {
+	if err != nil || out.kind != causekey.TargetCrash {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	var found []triage.Candidate
@@ -145,7 +147,7 @@ func TestBrokenListOfNodesIsNoDifference(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if f, err := ln.look(t.Context(), 0); err != nil || f == nil || f.kind != triage.Invariant || !f.onBoth() {
+	if f, err := ln.look(t.Context(), 0); err != nil || f == nil || f.kind != cause.Invariant || !f.onBoth() {
 		t.Errorf("%+v, %v", f, err)
 	}
 }
@@ -218,7 +220,7 @@ func TestHangOfBothSides(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
-	for onlyNew, want := range map[bool]triage.Kind{true: triage.TargetHang, false: triage.OracleHang} {
+	for onlyNew, want := range map[bool]cause.Kind{true: causekey.TargetHang, false: causekey.OracleHang} {
 		t.Run(fmt.Sprint("new=", onlyNew), func(t *testing.T) {
 			t.Parallel()
 			e := openEngine(t, campaign.Env{Oracle: d, Target: fuzztest.Configured(d), OnlyNew: onlyNew}, 1)
@@ -418,7 +420,7 @@ func TestCrashBeforeTheTimeLimit(t *testing.T) {
 	}
 	_, _ = ln.sides[1].client.Do("GET", "foo")
 	<-ln.sides[1].node.Done()
-	if f, err := ln.explain(0, "", over.Err()); f == nil || f.kind != triage.TargetCrash {
+	if f, err := ln.explain(0, "", over.Err()); f == nil || f.kind != causekey.TargetCrash {
 		t.Errorf("%+v, %v", f, err)
 	}
 }

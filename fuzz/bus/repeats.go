@@ -4,7 +4,8 @@ import (
 	"math/bits"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
 )
 
 // repeats keeps a frequent difference from being reduced at every hit. It is safe for concurrent use.
@@ -15,7 +16,7 @@ type repeats struct {
 type repeat struct {
 	mu   sync.Mutex // held during a reduction, so that later hits are counted with its result
 	hits uint
-	kind triage.Kind
+	kind cause.Kind
 	note string
 }
 

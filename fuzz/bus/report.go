@@ -8,28 +8,31 @@ import (
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/input/subject"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/ownbug"
-	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	failures "github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/ownbug"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/references"
 )
 
 // reducers are the lanes on which failures of the target are reduced while the fuzzing goes on. Each kind of failure has its own, so that
 // a crash does not wait for a hang, which takes seconds to show. There are none if the target cannot run further servers.
 type reducers struct {
-	pools map[triage.Kind]chan *solo
+	pools map[cause.Kind]chan *solo
 	all   []*solo
 }
 
 func (in *reducers) open(target oracle.Driver, g *gaps) (err error) {
-	in.pools = map[triage.Kind]chan *solo{}
-	for kind, lanes := range map[triage.Kind]int{triage.TargetCrash: 3, triage.TargetHang: 3, triage.Invariant: 1} {
+	in.pools = map[cause.Kind]chan *solo{}
+	for kind, lanes := range map[cause.Kind]int{causekey.TargetCrash: 3, causekey.TargetHang: 3, cause.Invariant: 1} {
 		if in.pools[kind], err = in.pool(target, g, lanes); err != nil {
 			return err
 		}
@@ -213,7 +216,7 @@ func (e *Engine) candidateOf(ctx context.Context, out *outcome, seed uint64) *tr
 	if len(out.steps) > attributable {
 		return c
 	}
-	if q := e.quirks.Explain(oracle.RecordedVersion, c.Case, out.fatal()); q != nil {
+	if q := e.quirks.Explain(references.DefaultVersion, c.Case, out.fatal()); q != nil {
 		c.Case.Header.RedisBug = q.Bug()
 	}
 	if valid, err := scenario.Parse("solo.case", scenario.Format(c.Case)); err == nil && out.reduced {
@@ -226,5 +229,5 @@ func (e *Engine) candidateOf(ctx context.Context, out *outcome, seed uint64) *tr
 
 // aloneConfig is for cases that run on the target alone.
 func (e *Engine) aloneConfig() runner.Config {
-	return runner.Config{Target: e.env.Target, Seed: 1, Mode: runner.Strict, Probed: e.env.Probed(), Proven: &e.restarted}
+	return runner.Config{Target: e.env.Target, Seed: 1, Mode: verdict.Strict, Probed: e.env.Probed(), Proven: &e.restarted}
 }

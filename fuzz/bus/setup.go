@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/harness/client"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -169,7 +169,7 @@ func (ln *lane) failedHandshake(ctx context.Context, s *side, err error, wasRese
 	s.stop() // its state is unknown, so the next episode gets new nodes
 	switch {
 	case s == ln.sides[1]:
-		return &failure{triage.Divergence, difference{about: "handshake", text: err.Error()}, 0}, nil
+		return &failure{causekey.Divergence, difference{about: "handshake", text: err.Error()}, 0}, nil
 	case wasReset: // the oracle has kept some state that the model does not know
 		ln.cut = err.Error()
 		return nil, nil

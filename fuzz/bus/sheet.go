@@ -4,14 +4,15 @@ import (
 	"context"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/packetmatrix"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // This file runs the packets of one sheet of the matrix, and reports what they show.
@@ -40,7 +41,7 @@ func (job sheetJob) cut(packets []*scenario.Step) *scenario.Case {
 	c := packetmatrix.Only(job.sheet, packets...)
 	c.Header.TargetOnly, c.Header.ProbeAtEnd = job.check == targetSurvives, job.check != targetSurvives
 	if job.hardened { // so that a finding's saved case also runs in this mode
-		c.StepList()[0].SetOption("mode", runner.Hardened)
+		c.StepList()[0].SetOption("mode", verdict.Hardened)
 	}
 	return c
 }
@@ -60,7 +61,7 @@ func (e *Engine) sheetConfig(sheet *scenario.Case, check sheetCheck) runner.Conf
 		parts := cause.Parts(c, res, step)
 		for i, p := range parts {
 			switch {
-			case triage.Kind(p.Kind) != triage.Divergence:
+			case cause.Kind(p.Kind) != causekey.Divergence:
 			case check == bothSurvive:
 				parts[i].Known = "the reference's answer depends on stale memory"
 			case e.env.Baseline != nil:
@@ -175,12 +176,12 @@ func (e *Engine) sheetCandidate(job sheetJob, earlier, failed []*scenario.Step, 
 	isInherited := e.referenceKind() == refkind.OtherBuild && failAlike(res, causes)
 	if isInherited { // the reference has failed alike, so only the target needs reruns
 		job.check = targetSurvives
-		if own.Kind == triage.OracleCorrupt {
-			own.Kind = triage.Invariant
+		if own.Kind == causekey.OracleCorrupt {
+			own.Kind = cause.Invariant
 		}
 	}
 	key := own.Key()
-	if at := slices.IndexFunc(res.Causes, func(c verdict.Cause) bool { return c.Known == "" }); at >= 0 && own.Kind == triage.Divergence {
+	if at := slices.IndexFunc(res.Causes, func(c verdict.Cause) bool { return c.Known == "" }); at >= 0 && own.Kind == causekey.Divergence {
 		key = res.Causes[at].Key // this key names the field that differs
 	}
 	c := triage.Candidate{Case: job.cut(slices.Concat(earlier, failed)), Kind: own.Kind, Note: key, Key: key}
@@ -198,5 +199,5 @@ func failAlike(res *verdict.Result, causes []cause.Cause) bool {
 	if len(causes) == 2 {
 		return causes[0].Core == causes[1].Core
 	}
-	return causes[0].Kind == triage.OracleCorrupt && res.TargetFailed()
+	return causes[0].Kind == causekey.OracleCorrupt && res.TargetFailed()
 }

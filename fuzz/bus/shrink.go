@@ -7,10 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/shrink"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 )
 
 // shrinkTime limits the shrinking of an episode. Triage then reduces the case more slowly and more thoroughly.
@@ -43,7 +44,7 @@ func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (_ *b
 	best, last := *e, f
 	ln.settle = retrySettleTime
 	defer func() { ln.settle = 0 }()
-	if f.kind == triage.OracleCrash || f.kind == triage.TargetCrash {
+	if f.kind == causekey.OracleCrash || f.kind == causekey.TargetCrash {
 		ln.crashWait = crashTime
 		deadline = campaign.ShrinkUntil(ctx, 3*shrinkTime)
 		defer func() { ln.crashWait = 0 }()
@@ -57,7 +58,7 @@ func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (_ *b
 			return false
 		}
 		got, err := ln.run(ctx, c, false)
-		if got != nil && got.kind == triage.TargetCrash && got.failed != f.failed {
+		if got != nil && got.kind == causekey.TargetCrash && got.failed != f.failed {
 			strays = append(strays, got.outcome(c))
 		}
 		if err != nil || got == nil || !sameFailure(got, f) {
@@ -74,7 +75,7 @@ func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (_ *b
 	if !reproduced {
 		return e, f, strays
 	}
-	for lo, hi := range shrink.Spans(ctx, func() int { return len(best.Ops) }) {
+	for lo, hi := range reduce.Spans(ctx, func() int { return len(best.Ops) }) {
 		try(slices.Concat(best.Ops[:lo], best.Ops[hi:]), best.Met)
 	}
 	for _, a := range slices.Clone(best.Met) {

@@ -11,15 +11,17 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/crash"
-	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/harness/peer/guard"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	failures "github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -60,7 +62,7 @@ type outcome struct {
 	packets, windows uint64
 	reached          busgen.Coverage
 	// kind and signature are empty if nothing failed. name is what the finding is called.
-	kind      triage.Kind
+	kind      cause.Kind
 	signature failures.Signature
 	name      string
 	// log and report describe the failure, as in a [triage.Candidate].
@@ -357,9 +359,9 @@ func (ln *solo) alive(ctx context.Context, out *outcome) bool {
 	switch exit, _ := errors.AsType[*oracle.ExitError](s.node.Err()); {
 	case ctx.Err() != nil && (exit == nil || exit.Cause == ""): // the end of ctx kills the server, which leaves no report
 	case client.Ended(s.node) != nil:
-		out.kind, out.signature, out.name = triage.TargetCrash, failures.Exit(s.node.Err()), crashName(s.node.Err())
+		out.kind, out.signature, out.name = causekey.TargetCrash, failures.Exit(s.node.Err()), crashName(s.node.Err())
 	default:
-		out.kind, out.signature, out.name = triage.TargetHang, failures.Hang, noAnswer
+		out.kind, out.signature, out.name = causekey.TargetHang, failures.Hang, noAnswer
 	}
 	return false
 }
@@ -419,11 +421,11 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 // logged records a report from a server that has not crashed.
 func (out *outcome) logged(r *crash.Report) {
 	out.report = r.Key()
-	out.kind, out.signature, out.name = triage.Invariant, failures.Logged(r.Identity()), "logged "+out.report
+	out.kind, out.signature, out.name = cause.Invariant, failures.Logged(r.Identity()), "logged "+out.report
 }
 
 // broke notes a broken invariant.
 func (out *outcome) broke(message string) {
 	out.report = ""
-	out.kind, out.signature, out.name = triage.Invariant, failures.Invariant(message), cause.Fold(message)
+	out.kind, out.signature, out.name = cause.Invariant, failures.Invariant(message), safetext.Fold(message)
 }

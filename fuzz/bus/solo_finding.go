@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/shrink"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
+	"github.com/slotdiff/slotdiff/harness/peer/guard"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -35,7 +35,7 @@ func (ln *solo) episode(ctx context.Context, e *busgen.Episode, tainting map[str
 }
 
 func (out *outcome) fatal() bool {
-	return out.kind == triage.TargetCrash || out.kind == triage.TargetHang
+	return out.kind == causekey.TargetCrash || out.kind == causekey.TargetHang
 }
 
 // suspects returns the steps that may have triggered a failure: for a crash or a hang, the last segment and some before it.
@@ -100,7 +100,7 @@ const maxGuesses = 12
 func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *outcome {
 	ctx, cancel := context.WithDeadline(ctx, campaign.ShrinkUntil(ctx, shrinkTime))
 	defer cancel()
-	ln.quickHangCheck = out.kind == triage.TargetHang
+	ln.quickHangCheck = out.kind == causekey.TargetHang
 	defer func() { ln.quickHangCheck = false }()
 	best := out
 	defer func() {
@@ -116,7 +116,7 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 		// The place of a crash varies after a hazard, which may have corrupted memory.
 		got.reduced = true
 		same := got.kind == out.kind && (got.signature == out.signature || got.lastHazards() != nil)
-		if got.signature != out.signature && (got.kind == triage.TargetCrash || got.report != "") {
+		if got.signature != out.signature && (got.kind == causekey.TargetCrash || got.report != "") {
 			stray := *got
 			stray.seed, stray.reduced = out.seed, false
 			out.strays = append(out.strays, &stray)
@@ -152,7 +152,7 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 			break
 		}
 	}
-	for lo, hi := range shrink.Spans(ctx, func() int { return len(best.steps) }) {
+	for lo, hi := range reduce.Spans(ctx, func() int { return len(best.steps) }) {
 		if hi-lo > 1 || best.steps[lo].Do != busgen.DoDial {
 			try(soloInput{met: best.met, steps: slices.Concat(best.steps[:lo], best.steps[hi:])})
 		}
@@ -173,7 +173,7 @@ func (ln *solo) reduceOnModel(ctx context.Context, met []int, steps []busgen.Ste
 	if !meets(before) {
 		return steps
 	}
-	for lo, hi := range shrink.Spans(ctx, func() int { return len(before) }) {
+	for lo, hi := range reduce.Spans(ctx, func() int { return len(before) }) {
 		if fewer := slices.Concat(before[:lo], before[hi:]); meets(fewer) {
 			before = fewer
 		}

@@ -13,18 +13,20 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -148,16 +150,16 @@ func TestServerWithOnlyPingIsFuzzed(t *testing.T) {
 	if err != nil || len(found) == 0 {
 		t.Fatalf("%d candidates, %v", len(found), err)
 	}
-	c, err := runner.Validate(found[0].Case)
+	c, err := verb.Validate(found[0].Case)
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.Loose = true
-	if sent := runner.Packets(c); len(sent) != 1 || bus.Check(sent[0].Frame).Rule != d.fatal {
+	if sent := verb.Packets(c); len(sent) != 1 || bus.Check(sent[0].Frame).Rule != d.fatal {
 		t.Errorf("want the fatal packet alone:\n%s", scenario.Format(c))
 	}
 	res := runner.Run(t.Context(), c, runner.Config{Target: d, Probed: env.Probed()})
-	if causes := cause.Of(c, res); len(causes) != 1 || causes[0].Kind != triage.TargetCrash {
+	if causes := cause.Of(c, res); len(causes) != 1 || causes[0].Kind != causekey.TargetCrash {
 		t.Errorf("the case shows %v: %s %s\n%s", causes, res.Verdict, res.Cause, scenario.Format(c))
 	}
 }
@@ -264,7 +266,7 @@ func TestSweepReachesEveryRule(t *testing.T) {
 			t.Errorf("%s was not reached", token)
 		}
 	}
-	if len(failures) != 1 || failures[0].kind != triage.TargetCrash {
+	if len(failures) != 1 || failures[0].kind != causekey.TargetCrash {
 		t.Errorf("%d failures, want one crash", len(failures))
 	}
 }

@@ -5,10 +5,11 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/subject"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage/confirm"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // This file lets triage rerun a stream of packets. Triage decides how often the stream runs, and on which side.
@@ -71,7 +72,7 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, refer
 	if f.place == "" {
 		return nil, false
 	}
-	lanes := make(chan *lane, triage.DefaultTimes)
+	lanes := make(chan *lane, confirm.UsualRound)
 	lanes <- ln
 	defer func() { ln.oracleAnswers = nil }()
 	for ln.corrupts.Load() && len(lanes) < cap(lanes) {

@@ -8,17 +8,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
-	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/reduce"
-	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
+	"github.com/slotdiff/slotdiff/fuzz/input/subject"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
+	"github.com/slotdiff/slotdiff/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // This file has what a campaign does with its collection of bugs.
@@ -113,10 +113,10 @@ func (r *runner) stillOpen() string {
 // reproduced returns the page of the bug that the target has shown just before the campaign replayed its input, and its outcome, unless a
 // finding already fails the campaign. The episodes need not report that bug, because the reference may have it too, or it may be too rare to
 // confirm. Only the user can excuse it, with --new or a baseline.
-func (r *runner) reproduced(findings []*triage.Group) (*bugpage.Page, outcome.Outcome) {
+func (r *runner) reproduced(findings []*triage.Finding) (*bugpage.Page, outcome.Outcome) {
 	b, policy := r.opts.Triage.Bugs.Reproduced(), r.policy()
-	showsBug := func(g *triage.Group) bool { return g.Signature == b.Signature || g.Signature.Matches(b.Signature) }
-	decides := func(g *triage.Group) bool {
+	showsBug := func(g *triage.Finding) bool { return g.Signature == b.Signature || g.Signature.Matches(b.Signature) }
+	decides := func(g *triage.Finding) bool {
 		o := g.Outcome()
 		isAccepted := o == outcome.Accepted && showsBug(g)
 		return policy.Exit(o) == outcome.ExitDifferent || isAccepted || r.referenceKind() == refkind.OtherBuild && o.IsInherited()
@@ -126,7 +126,7 @@ func (r *runner) reproduced(findings []*triage.Group) (*bugpage.Page, outcome.Ou
 	}
 	p := b.Described()
 	p.ID, p.Status = "replayed", string(tracker.New)
-	if slices.ContainsFunc(findings, func(g *triage.Group) bool { return g.Outcome().IsInherited() && showsBug(g) }) {
+	if slices.ContainsFunc(findings, func(g *triage.Finding) bool { return g.Outcome().IsInherited() && showsBug(g) }) {
 		shown := judge.Shown{Failure: b.Signature}
 		return p, judge.AsSeen(judge.Observation{Duty: judge.Survive, Seen: judge.Sample{Target: shown, Reference: shown}}).Outcome()
 	}
@@ -142,8 +142,8 @@ func (s *Summary) outcomeOf(p *bugpage.Page) outcome.Outcome {
 }
 
 // groupOf returns the finding by which a bug fails the campaign, or nil.
-func (s *Summary) groupOf(id string) *triage.Group {
-	if at := slices.IndexFunc(s.Findings, func(g *triage.Group) bool { return g.BugID == id }); at >= 0 {
+func (s *Summary) groupOf(id string) *triage.Finding {
+	if at := slices.IndexFunc(s.Findings, func(g *triage.Finding) bool { return g.BugID == id }); at >= 0 {
 		return s.Findings[at]
 	}
 	return nil

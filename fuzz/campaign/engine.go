@@ -1,4 +1,4 @@
-// Package campaign (not meant for import) runs an engine for a given time or number of episodes. It collects statistics and coverage, passes
+// Package campaign runs an engine for a given time or number of episodes. It collects statistics and coverage, passes
 // candidates to package triage, shows progress, saves a state from which it can resume, and writes a summary. It knows nothing about what an
 // engine sends.
 //
@@ -13,16 +13,15 @@ import (
 	"crypto/sha256"
 	"maps"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	caserunner "github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -81,10 +80,6 @@ type Stats struct {
 	Windows  uint64 // windows compared
 	Restarts uint64 // servers restarted after a failure
 	Masked   uint64 // answers that differ and are equal under a mask
-	// Flaky and Unconfirmed count differences that an engine has not reported as candidates. Either makes the campaign inconclusive.
-	//
-	// Deprecated: Report a candidate.
-	Flaky, Unconfirmed uint64
 	// Abandoned is 1 for an episode that has no result because the machine was too busy, as the oracle has shown.
 	Abandoned uint64
 	Cut       uint64 // streams that ended early because both sides deviated from the engine's model
@@ -138,8 +133,6 @@ func (s *Stats) Add(part *Stats) {
 	s.Windows += part.Windows
 	s.Restarts += part.Restarts
 	s.Masked += part.Masked
-	s.Flaky += part.Flaky
-	s.Unconfirmed += part.Unconfirmed
 	s.Abandoned += part.Abandoned
 	s.Undecided += part.Undecided
 	s.LinkClosed += part.LinkClosed
@@ -167,11 +160,6 @@ type Counting interface{ CountsSeeds() }
 // Rotating is implemented by an engine that has a few kinds of episode, and selects one by the seed modulo Period. The campaign gives it
 // the remainders in turn, because a few random draws would leave some out.
 type Rotating interface{ Period() uint64 }
-
-// Lingering has no effect.
-//
-// Deprecated: the findings of every engine stay in the queue after its turn.
-type Lingering interface{ Register() register.Register }
 
 // Underway is implemented by an engine with long episodes. It returns what the running episodes have compared so far, or zero if none is
 // running. It is called concurrently with them.

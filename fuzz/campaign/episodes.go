@@ -10,15 +10,16 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/fuzz/corpus"
-	"github.com/slotdiff/slotdiff/fuzz/internal/dropped"
-	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/input/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/input/effort"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/virtual/answers"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/peer/guard"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/ownbug"
-	"github.com/slotdiff/slotdiff/internal/harness/guard"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/ownbug"
 )
 
 // episode is an episode that has begun but is not in the totals yet.
@@ -196,7 +197,7 @@ func (r *runner) report(p phases, i uint64, c triage.Candidate) {
 	})
 }
 
-func isFailure(c triage.Candidate) bool { return c.Kind != triage.Divergence }
+func isFailure(c triage.Candidate) bool { return c.Kind != causekey.Divergence }
 
 // finish records the result of an episode. One that failed or was cut off does not advance the sequence, but its statistics and findings
 // are reported.
@@ -227,7 +228,7 @@ func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []tria
 // filed notes that a candidate is done. The hit of a known bug has no group, so its episode counts it.
 func (r *runner) filed(c triage.Candidate, known bool) {
 	if c.Mismatch != nil {
-		r.keepDropped(dropped.Of(c.Mismatch.Dropped))
+		r.keepDropped(answers.DroppedOf(c.Mismatch.Dropped))
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -243,7 +244,7 @@ func (r *runner) filed(c triage.Candidate, known bool) {
 }
 
 // keepDropped saves the traces of differences that were ruled to be noise.
-func (r *runner) keepDropped(traces dropped.Traces) {
+func (r *runner) keepDropped(traces answers.DroppedTraces) {
 	r.mu.Lock()
 	err := traces.AddTo(r.dir)
 	r.mu.Unlock()

@@ -7,42 +7,18 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Known looks a cause up in the lists of the target's version.
-//
-// Deprecated: [triage.Options.Baseline] also knows the user's files, and each part of a difference.
-func Known(lists []*known.Differences) func(cause.Cause, oracle.Identity) (string, bool) {
-	return func(c cause.Cause, id oracle.Identity) (string, bool) {
-		for _, d := range lists {
-			if !d.Covers(id.Product, id.Version) {
-				continue
-			}
-			if e := d.Find(known.Hit{
-				Cause: c.Key(), Case: known.Fuzzing, Product: id.Product, Version: id.Version, At: time.Now(),
-			}); e != nil {
-				reason := e.Reason
-				if !e.Reviewed {
-					reason += " (not reviewed)"
-				}
-				return fmt.Sprintf("%s (%s:%d)", reason, d.File, e.Line), true
-			}
-		}
-		return "", false
-	}
-}
-
 // Without applies the omit and hold lines for the target's version to env, and returns a line of explanation for each.
 // A campaign without a reference compares nothing, so its omit lines get no explanation.
-func (env *Env) Without(lists []*known.Differences, id oracle.Identity) (lines []string, err error) {
+func (env *Env) Without(lists []*baseline.Differences, id oracle.Identity) (lines []string, err error) {
 	alone := env.Target != nil && env.Oracle == nil
 	for _, d := range lists {
 		if !d.Covers(id.Product, id.Version) {
@@ -122,27 +98,27 @@ func (env *Env) Lacking(features feature.Set) (out []Lack) {
 }
 
 // Learnable returns the findings for [Learn], and one more for each missing command, which the probe before the campaign has confirmed.
-func (s *Summary) Learnable() []*triage.Group {
+func (s *Summary) Learnable() []*triage.Finding {
 	groups := slices.Clone(s.Findings)
 	for _, l := range s.Lacks {
 		for _, d := range l.Differences {
-			groups = append(groups, &triage.Group{Kind: cause.Divergence, Cause: d.Key, Title: d.Title, Confirmed: 1, Times: 1})
+			groups = append(groups, &triage.Finding{Kind: causekey.Divergence, Cause: d.Key, Title: d.Title, Confirmed: 1, Times: 1})
 		}
 	}
 	return groups
 }
 
 // Learn appends a campaign's new confirmed differences to the list for the target's version in dir. Crashes and hangs are never added.
-func Learn(dir string, id oracle.Identity, groups []*triage.Group) (file string, n int, err error) {
+func Learn(dir string, id oracle.Identity, groups []*triage.Finding) (file string, n int, err error) {
 	version := id.Version
 	if parts := strings.SplitN(version, ".", 3); len(parts) == 3 {
 		version = parts[0] + "." + parts[1]
 	}
 	file = fmt.Sprintf("%s/%s-%s.txt", dir, id.Product, version)
-	var entries []known.Difference
+	var entries []baseline.Difference
 	for _, g := range groups {
 		if g.Learnable() && g.Known == "" {
-			entries = append(entries, known.Difference{Cause: g.Cause, Case: known.Fuzzing, Reason: g.Title})
+			entries = append(entries, baseline.Difference{Cause: g.Cause, Case: baseline.Fuzzing, Reason: g.Title})
 		}
 	}
 	if len(entries) == 0 {
@@ -152,7 +128,7 @@ func Learn(dir string, id oracle.Identity, groups []*triage.Group) (file string,
 		version)
 	err = os.MkdirAll(dir, 0o755)
 	if err == nil {
-		err = known.Update(file, head, entries, time.Now())
+		err = baseline.Update(file, head, entries, time.Now())
 	}
 	if err != nil {
 		return file, 0, fmt.Errorf("--learn: %w", err)

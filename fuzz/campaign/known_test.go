@@ -5,24 +5,25 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // Only new, reproducible differences are learned, never crashes.
 func TestLearn(t *testing.T) {
-	group := func(kind cause.Kind, what string) *triage.Group {
-		return &triage.Group{Kind: kind, Cause: string(kind) + " " + what, Title: "of a hit", Confirmed: 3, Times: 3}
+	group := func(kind cause.Kind, what string) *triage.Finding {
+		return &triage.Finding{Kind: kind, Cause: string(kind) + " " + what, Title: "of a hit", Confirmed: 3, Times: 3}
 	}
-	seldom, noise, known := group(cause.Divergence, "seldom"), group(cause.Divergence, "noise"), group(cause.Divergence, "known")
+	seldom, noise, known := group(causekey.Divergence, "seldom"), group(causekey.Divergence, "noise"), group(causekey.Divergence, "known")
 	seldom.Confirmed, noise.Noise, known.Known = 1, 1, "for a reason"
-	file, n, err := Learn(t.TempDir(), oracle.Identity{Product: "redis", Version: "7.0.15"}, []*triage.Group{
-		group(cause.Divergence, "GET: nil, not bulk"), group(cause.Invariant, "x"), seldom, noise, known,
-		group(cause.TargetCrash, "x"), group(cause.TargetHang, "x"), group(cause.OracleCrash, "x"), group(cause.OracleCorrupt, "x"),
+	file, n, err := Learn(t.TempDir(), oracle.Identity{Product: "redis", Version: "7.0.15"}, []*triage.Finding{
+		group(causekey.Divergence, "GET: nil, not bulk"), group(cause.Invariant, "x"), seldom, noise, known,
+		group(causekey.TargetCrash, "x"), group(causekey.TargetHang, "x"), group(causekey.OracleCrash, "x"), group(causekey.OracleCorrupt, "x"),
 	})
 	if err != nil || n != 2 {
 		t.Fatalf("%d learnt, %v", n, err)
@@ -37,11 +38,11 @@ func TestLearn(t *testing.T) {
 // The omit and hold lines for the target's version reach the engine and are reported to the user.
 func TestWithout(t *testing.T) {
 	text := "omit | flags=0x1800 view=shards | a\nomit | view=conf | b\nhold | sender=known & gossip(about=malformed) | c\n"
-	d, err := known.ParseDifferences("valkey-9.1.txt", []byte(text))
+	d, err := baseline.ParseDifferences("valkey-9.1.txt", []byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	lists := []*known.Differences{d}
+	lists := []*baseline.Differences{d}
 	var env Env
 	lines, err := env.Without(lists, oracle.Identity{Product: "valkey", Version: "9.1.2"})
 	if err != nil {

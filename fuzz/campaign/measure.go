@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/plural"
+	"github.com/slotdiff/slotdiff/internal/plural"
 )
 
 // Measure sums up one figure over the episodes that had it.

@@ -13,13 +13,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/corpus"
-	"github.com/slotdiff/slotdiff/fuzz/internal/dropped"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/input/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/virtual/answers"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // part is a campaign that is merged with others.
@@ -85,7 +85,7 @@ func join(dir string, parts []*part) (s *Summary, err error) {
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Command: first.Command, Engine: first.Engine, Seed: first.Seed,
 		Corpus: first.Corpus, Oracle: first.Oracle, Target: first.Target, Build: first.Build, Pipeline: first.Pipeline, Control: first.Control,
 		Dir: dir, Shard: Shard{Count: 1},
-		Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}}, Findings: []*triage.Group{}, ByKind: map[cause.Kind]int{},
+		Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}}, Findings: []*triage.Finding{}, ByKind: map[cause.Kind]int{},
 	}
 	for _, p := range parts {
 		for _, l := range p.Lacks {
@@ -111,7 +111,7 @@ func join(dir string, parts []*part) (s *Summary, err error) {
 		s.Unexamined += p.Unexamined
 		s.Avoided = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Avoided, p.Avoided))))
 		s.Bugs = s.Bugs.With(p.Bugs)
-		noise, err := dropped.Read(p.dir)
+		noise, err := answers.ReadDropped(p.dir)
 		if err = errors.Join(err, noise.AddTo(dir)); err != nil {
 			return nil, err
 		}
@@ -245,8 +245,8 @@ func joinCorpora(dir string, parts []*part) (kept int, err error) {
 
 // joinFindings joins the findings of each cause, keeps the worst of them, and writes log.jsonl.
 func (s *Summary) joinFindings(parts []*part) error {
-	best := map[string]*triage.Group{}
-	from := map[*triage.Group]*part{}
+	best := map[string]*triage.Finding{}
+	from := map[*triage.Finding]*part{}
 	for _, p := range parts {
 		for _, g := range p.Findings {
 			key := fmt.Sprint(g.Ruling.IsInherited(), cmp.Or(g.BugID, g.Cause)) // a new failure may have the cause of an inherited one
@@ -278,7 +278,7 @@ func (s *Summary) joinFindings(parts []*part) error {
 }
 
 // adopt copies a finding's directory and updates the paths that refer to it.
-func (s *Summary) adopt(g *triage.Group, p *part) (evidence.Line, error) {
+func (s *Summary) adopt(g *triage.Finding, p *part) (evidence.Line, error) {
 	slug := filepath.Base(filepath.FromSlash(g.Dir))
 	line := p.log[slug]
 	here, there := filepath.Join(s.Dir, "findings", slug), filepath.Join(p.dir, "findings", slug)

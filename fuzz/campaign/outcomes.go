@@ -1,9 +1,9 @@
 package campaign
 
 import (
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // maxRare is how many unreproducible differences a shard may see. If there are more, all count as unconfirmed.
@@ -75,7 +75,7 @@ func (s *Summary) rareDuplicates() (n int) {
 }
 
 // verdictOf returns how reports show a group under a policy.
-func verdictOf(g *triage.Group, p outcome.Policy) verdict.Verdict {
+func verdictOf(g *triage.Finding, p outcome.Policy) verdict.Verdict {
 	if p.Exit(g.Outcome()) == outcome.ExitOK {
 		return verdict.Known
 	}

@@ -8,13 +8,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/plural"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/plural"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // progress shows a campaign while it runs: in place on a terminal, else line by line, or as JSON lines.
@@ -232,13 +233,13 @@ func (p *progress) object(v any) error {
 }
 
 // found prints a new finding.
-func (p *progress) found(g *triage.Group) {
+func (p *progress) found(g *triage.Finding) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.json {
 		_ = p.object(struct { // a write error is reported with the summary
 			Type string `json:"type"`
-			*triage.Group
+			*triage.Finding
 		}{"finding", g})
 		return
 	}
@@ -253,9 +254,9 @@ func (p *progress) found(g *triage.Group) {
 }
 
 // isDocumented reports whether a finding is a bug in the table. A crash must also be where the table says.
-func isDocumented(g *triage.Group) bool {
+func isDocumented(g *triage.Finding) bool {
 	row := bugs.Named(g.Inherited)
-	return row != nil && (g.Kind != triage.TargetCrash || row.NamesCrash(g.Signature.Key()))
+	return row != nil && (g.Kind != causekey.TargetCrash || row.NamesCrash(g.Signature.Key()))
 }
 
 // seen prints a failure that is not a finding yet.

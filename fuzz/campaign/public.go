@@ -10,16 +10,17 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // This file builds what a CI job may publish of a campaign, as [evidence.Summary.WithoutShipped] does of a run. It names the findings, the
@@ -27,12 +28,12 @@ import (
 
 // isPublic reports whether a finding is a different answer, or a failure that [judge.Public] allows. Without a reference, failures are withheld
 // only in CI, or if the user has asked for that.
-func (s *Summary) isPublic(g *triage.Group) bool {
+func (s *Summary) isPublic(g *triage.Finding) bool {
 	onReference := g.ReferenceFailed || g.Kind.OfOracle() || g.Ruling.IsInherited() || g.Ruling == outcome.Fixed
 	switch {
 	case s.Oracle == noOracle && !evidence.HidesShipped(false):
 		return true
-	case g.Kind == triage.Divergence:
+	case g.Kind == causekey.Divergence:
 		return !onReference
 	}
 	failsOtherwise := g.Reference != "" && g.Reference != failure.Signature("").String()
@@ -52,11 +53,11 @@ func (s *Summary) public() *Summary {
 	t := &s.Totals
 	out := &Summary{
 		SchemaVersion: s.SchemaVersion, PacketID: s.PacketID, Command: s.Command, Dir: s.Dir, Engine: s.Engine, Seed: s.Seed, Shard: s.Shard,
-		Merged: s.Merged, Missing: s.Missing, Corpus: s.Corpus, Oracle: s.Oracle, Target: s.Target, Control: s.Control, ByInput: s.ByInput,
+		Merged: s.Merged, Missing: s.Missing, Corpus: s.Corpus, Oracle: s.Oracle, Target: s.Target, Control: s.Control,
 		Build: s.Build, Pipeline: s.Pipeline, Error: s.Error, TookMS: s.TookMS, Lives: s.Lives, Interrupted: s.Interrupted, Partial: s.Partial,
 		Unsuited: s.Unsuited, Untested: s.Untested,
 		Stream: s.Stream, Coverage: s.Coverage, Kept: s.Kept, Lacks: s.Lacks, Shares: s.Shares, Outcomes: s.Outcomes, Policy: s.Policy,
-		ExitCode: s.ExitCode, Withheld: maps.Clone(s.Withheld), Findings: []*triage.Group{}, ByKind: map[cause.Kind]int{},
+		ExitCode: s.ExitCode, Withheld: maps.Clone(s.Withheld), Findings: []*triage.Finding{}, ByKind: map[cause.Kind]int{},
 		Totals: Totals{
 			Episodes: t.Episodes, Cases: t.Cases, Commands: t.Commands, Packets: t.Packets, Windows: t.Windows, Restarts: t.Restarts,
 			Masked: t.Masked, Abandoned: t.Abandoned, Flaky: t.Flaky, Unconfirmed: t.Unconfirmed, Undecided: t.Undecided,

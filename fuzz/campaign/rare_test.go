@@ -3,8 +3,9 @@ package campaign
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // Three separate races in one pipeline pass too, which is what the rule misses. Each is still counted.
@@ -20,7 +21,7 @@ func TestRareDifferencesOfOnePipeline(t *testing.T) {
 	} {
 		var s Summary
 		for _, p := range tc.pipelines {
-			s.Findings = append(s.Findings, &triage.Group{Kind: triage.Divergence, Count: 1, Ruling: outcome.Rare, Pipeline: p})
+			s.Findings = append(s.Findings, &triage.Finding{Kind: causekey.Divergence, Count: 1, Ruling: outcome.Rare, Pipeline: p})
 		}
 		if got := s.count().Steps; got[tc.want] != len(tc.pipelines) {
 			t.Errorf("%q: want all %s, got %v", tc.pipelines, tc.want, got)

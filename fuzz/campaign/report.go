@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/plural"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/plural"
 )
 
 // These pages are in a campaign's directory. Only an engine that charts its episodes has a timeline.
@@ -160,7 +160,7 @@ func (s *Summary) builds() (b evidence.Builds) {
 }
 
 // proofOf says how often a finding was seen, and what its reruns have shown.
-func proofOf(g *triage.Group) string {
+func proofOf(g *triage.Finding) string {
 	parts := []string{"once"}
 	if g.Count > 1 {
 		parts[0] = fmt.Sprintf("%d times", g.Count)

@@ -13,16 +13,17 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/corpus"
-	"github.com/slotdiff/slotdiff/fuzz/internal/dropped"
-	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/input/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/input/effort"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/virtual/answers"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -245,7 +246,7 @@ func (r *runner) fail(err error) {
 }
 
 // found writes the log line of a new group and shows it.
-func (r *runner) found(g triage.Group, res *verdict.Result) {
+func (r *runner) found(g triage.Finding, res *verdict.Result) {
 	own := *res
 	own.Case, own.Verdict = filepath.ToSlash(g.Path), verdictOf(&g, r.policy())
 	if !g.Reproducible() || g.Noise > 0 || g.Kind.OfOracle() {
@@ -262,7 +263,7 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 	if err := errors.Join(err, werr); err != nil {
 		r.fail(fmt.Errorf("campaign: log.jsonl: %w", err))
 	}
-	if !evidence.HidesShipped(false) || g.Kind == triage.Divergence && !g.ReferenceFailed { // the reference may yet show a failure too
+	if !evidence.HidesShipped(false) || g.Kind == causekey.Divergence && !g.ReferenceFailed { // the reference may yet show a failure too
 		r.progress.found(&g)
 	}
 	if own.Verdict != verdict.Fail {
@@ -318,7 +319,7 @@ func (r *runner) end(interrupted bool) (*Summary, error) {
 	r.mu.Unlock()
 	r.saveState(true)
 	sum := r.summary(interrupted)
-	noise, readErr := dropped.Read(r.dir)
+	noise, readErr := answers.ReadDropped(r.dir)
 	sum.Untested = slices.Concat(sum.Untested, noise.Describe())
 	_, err := sum.write(sum)
 	err = cmp.Or(readErr, err, r.progress.summary(sum))

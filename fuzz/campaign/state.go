@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // stateVersion is the schema version of state.json.
@@ -35,8 +35,8 @@ type State struct {
 	TookMS        int64  `json:"took_ms"` // including the runs before a resume
 	Lives         int    `json:"lives"`   // how often the campaign was started
 	// Stream is a digest over the digests of all episodes that count, in order: equal for equal seeds, corpora and lengths.
-	Stream string          `json:"stream_digest"`
-	Groups []*triage.Group `json:"findings"`
+	Stream string            `json:"stream_digest"`
+	Groups []*triage.Finding `json:"findings"`
 	// Kept are the cases of the campaign's corpus that later episodes are given, in the order in which they were added.
 	Kept []Kept `json:"corpus,omitempty"`
 }
@@ -79,7 +79,7 @@ type Totals struct {
 func (t *Totals) add(s *Stats) {
 	one := Totals{
 		Episodes: 1, Cases: s.Cases, Commands: s.Commands, Packets: s.Packets, Windows: s.Windows, Restarts: s.Restarts, Masked: s.Masked,
-		Unconfirmed: s.Flaky + s.Unconfirmed, Abandoned: s.Abandoned, Cut: s.Cut, Held: s.Held, Bugs: s.Bugs, Accepted: s.Accepted,
+		Abandoned: s.Abandoned, Cut: s.Cut, Held: s.Held, Bugs: s.Bugs, Accepted: s.Accepted,
 		Undecided: s.Undecided, LinkClosed: s.LinkClosed, Stopped: s.Stopped, Facts: s.Facts, Ruled: s.Ruled,
 		Measures: map[string]Measure{}, Tokens: map[string]uint64{}, Remarks: map[string]uint64{},
 	}

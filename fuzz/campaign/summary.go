@@ -12,15 +12,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // Summary is the result of a campaign, and the content of summary.json.
@@ -39,23 +39,21 @@ type Summary struct {
 	Target        string   `json:"target"`
 	// Control is set if the oracle was run against itself, and must find nothing.
 	Control bool `json:"control,omitempty"`
-	// Deprecated: ByInput is never set, because no campaign has to complete an episode.
-	ByInput bool `json:"judged_by_input,omitempty"`
 	// Build identifies the target's executable. A stored summary may have none.
-	Build       string          `json:"target_build,omitempty"`
-	Pipeline    string          `json:"pipeline,omitempty"` // see evidence.Pipeline
-	Error       string          `json:"error,omitempty"`    // what ended the campaign, kept it from starting, or is left open
-	Unsuited    bool            `json:"unsuited,omitempty"` // the error is only that the fuzzer cannot test such a server
-	TookMS      int64           `json:"took_ms"`
-	Lives       int             `json:"lives"`
-	Interrupted bool            `json:"interrupted"`
-	Totals      Totals          `json:"totals"`  // including Partial
-	Partial     Partial         `json:"partial"` // repeated when the campaign is resumed
-	Stream      string          `json:"stream_digest"`
-	Coverage    []Coverage      `json:"coverage"`
-	Kept        int             `json:"corpus_kept"` // cases added to Dir/corpus since the last start
-	Findings    []*triage.Group `json:"findings"`
-	Lacks       []Lack          `json:"lacks,omitempty"`
+	Build       string            `json:"target_build,omitempty"`
+	Pipeline    string            `json:"pipeline,omitempty"` // see evidence.Pipeline
+	Error       string            `json:"error,omitempty"`    // what ended the campaign, kept it from starting, or is left open
+	Unsuited    bool              `json:"unsuited,omitempty"` // the error is only that the fuzzer cannot test such a server
+	TookMS      int64             `json:"took_ms"`
+	Lives       int               `json:"lives"`
+	Interrupted bool              `json:"interrupted"`
+	Totals      Totals            `json:"totals"`  // including Partial
+	Partial     Partial           `json:"partial"` // repeated when the campaign is resumed
+	Stream      string            `json:"stream_digest"`
+	Coverage    []Coverage        `json:"coverage"`
+	Kept        int               `json:"corpus_kept"` // cases added to Dir/corpus since the last start
+	Findings    []*triage.Finding `json:"findings"`
+	Lacks       []Lack            `json:"lacks,omitempty"`
 	// Untested has a line for each thing that the engines leave out for these servers.
 	Untested []string `json:"untested,omitempty"`
 	// Avoided has the commands and other features that some episodes have left out because of known bugs.
@@ -140,12 +138,12 @@ func (r *runner) summary(interrupted bool) *Summary {
 
 // bySeverity orders findings against the target first, then unconfirmed ones, failures of the oracle and excused findings. Inherited and fixed
 // findings come after all others. Within each, the most severe come first, and then the most frequent.
-func bySeverity(a, b *triage.Group) int {
+func bySeverity(a, b *triage.Finding) int {
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(min(len(a.Inherited), 1), min(len(b.Inherited), 1)),
 		cmp.Compare(a.Severity(), b.Severity()), cmp.Compare(b.Count, a.Count))
 }
 
-func rank(g *triage.Group) int {
+func rank(g *triage.Finding) int {
 	order := []verdict.Verdict{verdict.Fail, verdict.Unknown, verdict.OracleFault, verdict.Known}
 	return len(order)*slices.Index(order, verdictOf(g, refkind.OtherBuild.ExitPolicy())) + slices.Index(order, g.Verdict())
 }
@@ -196,7 +194,7 @@ func (s *Summary) incomplete() string {
 	return ""
 }
 
-func isDifferent(g *triage.Group) bool { return g.Outcome() == outcome.Different }
+func isDifferent(g *triage.Finding) bool { return g.Outcome() == outcome.Different }
 
 // RecordFailure leaves a summary below root for a shard that could not start, which [Merge] reports.
 func RecordFailure(root, engine string, shard Shard, failure error) error {

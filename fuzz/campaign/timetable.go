@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/campaignenv"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/fuzz/input/campaignenv"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // This file has all the deadlines of a campaign. Engines and the judge only count runs, and stop when their context ends.

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/campaignenv"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/fuzz/input/campaignenv"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 )
 
 // turn is one call of [Run] in [RunInTurns]. It searches, waits for its tasks in the campaign's queue, and writes its result.

@@ -11,12 +11,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // Combined is the engine's name in the summary of several that have taken turns.
@@ -219,7 +219,7 @@ const ampleEpisodes = 6
 func (s *Summary) targetMayObstruct(engine string) bool {
 	t := &s.Totals
 	onReference := t.Ruled[outcome.ReferenceLacks]+t.Ruled[outcome.ReferenceStops] > 0 ||
-		slices.ContainsFunc(s.Findings, func(g *triage.Group) bool { return g.Ruling.IsInherited() || g.Kind.OfOracle() })
+		slices.ContainsFunc(s.Findings, func(g *triage.Finding) bool { return g.Ruling.IsInherited() || g.Kind.OfOracle() })
 	switch {
 	case s.Unsuited, s.referenceKind() == refkind.OtherBuild && onReference:
 		return false

@@ -1,4 +1,4 @@
-// Package cases (not meant for import) is the engine of `slotdiff fuzz cases`. It mutates and splices the steps of recorded cases, and
+// Package cases is the engine of `slotdiff fuzz cases`. It mutates and splices the steps of recorded cases, and
 // continues their histories, because those cases reach states that a generator rarely does. Package caserun runs the mutants.
 //
 // Many bugs show only the second time that something happens, so a mutant may go on with up to five events, such as a failover or a
@@ -21,10 +21,10 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/cases/caserun"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
 // DefaultBatch is how many mutants an episode has.
@@ -46,7 +46,7 @@ type Engine struct {
 	// Support holds the commands and directives that both servers list. If it is nil, no history is drawn from their commands.
 	Support *cmdgen.Support
 
-	episodes
+	caserun.Episodes
 	run   *caserun.Engine
 	env   campaign.Env
 	batch int
@@ -59,11 +59,9 @@ type Engine struct {
 	pool      *pool
 }
 
-type episodes = caserun.Episodes
-
 func newEngine(env campaign.Env) *Engine {
 	run := caserun.New(env, "cases")
-	return &Engine{episodes: run, run: run, env: env}
+	return &Engine{Episodes: run, run: run, env: env}
 }
 
 // New returns an engine for env's corpus. batch is the number of mutants per episode; zero means DefaultBatch.

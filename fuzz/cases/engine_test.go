@@ -9,9 +9,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cases"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 func suite(t *testing.T) []*scenario.Case {
@@ -67,7 +67,7 @@ func TestMutants(t *testing.T) {
 		}
 		for _, c := range mutants {
 			all++
-			if err := runner.Check(c); err != nil {
+			if err := verb.Check(c); err != nil {
 				t.Errorf("seed %d: %v", seed, err)
 			}
 			if text := steps(c); !known[text] {
@@ -75,7 +75,7 @@ func TestMutants(t *testing.T) {
 				fresh++
 			}
 			for _, st := range c.Steps() {
-				if what := runner.Describe(c, st); what == "SHUTDOWN" || what == "DEBUG SEGFAULT" || what == "DEBUG SLEEP" ||
+				if what := verb.Describe(c, st); what == "SHUTDOWN" || what == "DEBUG SEGFAULT" || what == "DEBUG SLEEP" ||
 					what == "COMMAND" || strings.Contains(what, `\x00`) || what == "INFO" && !strings.Contains(st.Text(), " | ") {
 					t.Errorf("seed %d: %s", seed, st.Text())
 				}
@@ -106,7 +106,7 @@ func TestMutantsDoNotAskForTheCommandTable(t *testing.T) {
 	for _, m := range e.Mutants(1) {
 		for _, st := range m.Steps() {
 			words, _ := st.Pipe()
-			switch what := runner.Describe(m, st); {
+			switch what := verb.Describe(m, st); {
 			case what == "COMMAND" || what == "COMMAND DOCS" && len(words) == 2:
 				t.Errorf("a mutant has %s", st.Text())
 			case what == "COMMAND DOCS":

@@ -11,14 +11,14 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cases"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
-	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/twin"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
 
 // episode runs eight mutants of a case with these steps.
@@ -50,7 +50,7 @@ func TestHeldBack(t *testing.T) {
 	)
 	for _, tc := range []struct{ steps, want string }{
 		{own + own + own, "replica-of-itself"},
-		{zero + zero + zero, quirks.PortZero},
+		{zero + zero + zero, twin.PortZero},
 		{"a CLUSTER MEET 10.0.0.1 7000\n----\n\n", loopback.Held},
 	} {
 		steps := "puppet p\n----\n\nnode a\n5555555555555555555555555555555555555555 :0@0 myself,master - 0 0 1 connected\n$p.id $p.addr@$p.cport master - 0 0 0 connected\n" +

@@ -7,9 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
+	"github.com/slotdiff/slotdiff/fuzz/cases/caserun"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 )
 
 // history continues a case. Most cases show the first step of something: one election, one failure report. The history changes who has
@@ -65,7 +66,7 @@ func (m *mutation) continueHistory() {
 	}
 	h := &history{mutation: m, nodes: caserun.ActorsOf(m.c, "node")}
 	h.subject = h.nodes[m.IntN(len(h.nodes))]
-	for _, st := range runner.Read(m.c) {
+	for _, st := range verb.Read(m.c) {
 		h.read(st)
 	}
 	if h.meeting {
@@ -102,12 +103,12 @@ func (h *history) masterOf(replica *member) *member {
 }
 
 // read updates the model of the cluster with one step of the case.
-func (h *history) read(st *runner.Reading) {
+func (h *history) read(st *verb.Reading) {
 	actor := h.named(st.Actor)
 	switch op := st.Op.(type) {
-	case *runner.Wait, *runner.Agree:
+	case *verb.Wait, *verb.Agree:
 		h.meeting = false
-	case *runner.StartNode:
+	case *verb.StartNode:
 		m := &member{name: op.Name, fields: map[string]string{}}
 		if l, ok := caserun.OwnLine(op); ok {
 			m.fields["slots"], m.fields["configEpoch"] = l.Slots.String(), strconv.FormatUint(l.Epoch, 10)
@@ -116,18 +117,18 @@ func (h *history) read(st *runner.Reading) {
 			}
 		}
 		h.members = append(h.members, m)
-	case *runner.StartPuppet:
+	case *verb.StartPuppet:
 		h.introduce(op.Name, op.Fields)
-	case *runner.Set:
+	case *verb.Set:
 		h.note(actor.fields, op.Fields)
-	case *runner.SendPacket:
+	case *verb.SendPacket:
 		p := sentPacket{from: actor, fields: maps.Clone(actor.fields), kind: op.Type.String(), input: st.Step.Input}
 		p.words = h.note(p.fields, op.Packet.Fields)
 		if p.kind == "PING" || p.kind == "PONG" { // the node treats these fields as the puppet's new state
 			maps.Copy(actor.fields, p.fields)
 		}
 		h.sent, h.meeting = append(h.sent, p), h.meeting || p.kind == "MEET"
-	case *runner.Command:
+	case *verb.Command:
 		h.meeting = h.meeting || len(op.Words) > 1 && strings.EqualFold(op.Words[1].String(), "MEET")
 		if len(op.Words) == 3 && strings.EqualFold(op.Words[1].String(), "REPLICATE") {
 			actor.fields["role"], actor.fields["replicaof"] = "replica", op.Words[2].String()

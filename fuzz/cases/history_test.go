@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
-	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/fuzz/cases/caserun"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // The node and t are replicas of p, which q suspects.
@@ -68,7 +68,7 @@ func TestHistoriesTakeTheSecondStep(t *testing.T) {
 	for seed := range uint64(300) {
 		m := mutation{Rand: rand.New(rand.NewPCG(seed, 0)), c: caserun.Stripped(casetest.Parse(t, "x.case", suspicion))}
 		m.continueHistory()
-		c, err := runner.Validate(m.c)
+		c, err := verb.Validate(m.c)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}

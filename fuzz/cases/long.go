@@ -4,9 +4,9 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/fuzz/cases/caserun"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 )
 
 // longDeadline bounds the running time of a long history.
@@ -31,7 +31,7 @@ func (e *Engine) longHistories(episodeSeed uint64) (out []*caserun.Chain) {
 			*steps = newContest(r)
 		}
 		e.run.Omit(c)
-		c, err := runner.Validate(c)
+		c, err := verb.Validate(c)
 		if err != nil {
 			panic("cases: a generated history is invalid: " + err.Error())
 		}

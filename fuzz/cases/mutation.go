@@ -8,12 +8,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
-	"github.com/slotdiff/slotdiff/fuzz/varies"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/fuzz/cases/caserun"
+	"github.com/slotdiff/slotdiff/fuzz/input/varies"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // pool holds the parts that mutations splice in from other cases.
@@ -34,10 +34,10 @@ var readsPastMasks = lazyre.New(`(?i)redis\.p?call\('(info', ?'(memory|stats)|ti
 func newPool(cases []*scenario.Case, lacks feature.Set) *pool {
 	p := &pool{}
 	for _, c := range cases {
-		for _, read := range runner.Read(c) {
+		for _, read := range verb.Read(c) {
 			st := read.Step
 			switch op := read.Op.(type) {
-			case *runner.Command:
+			case *verb.Command:
 				if words := append(slices.Clip(op.Words), scenario.Word{}); feature.OfCommand(words[0].String(),
 					words[1].String())&lacks != 0 {
 					continue
@@ -54,7 +54,7 @@ func newPool(cases []*scenario.Case, lacks feature.Set) *pool {
 						p.words = append(p.words, s)
 					}
 				}
-			case *runner.SendPacket:
+			case *verb.SendPacket:
 				p.packets = append(p.packets, *st)
 				p.lines = append(p.lines, st.Input...)
 				for _, w := range st.Words[min(2, len(st.Words)):] {
@@ -180,12 +180,12 @@ func (m *mutation) change() {
 		return
 	}
 	st := &m.steps()[i]
-	what := runner.Describe(m.c, st)
+	what := verb.Describe(m.c, st)
 	actor, _ := st.Conn()
 	switch {
 	case what != "" && what[0] >= 'A' && what[0] <= 'Z':
 		m.changeCommand(st)
-	case runner.Puppets(m.c)[actor] && strings.HasPrefix(what, "send"):
+	case verb.Puppets(m.c)[actor] && strings.HasPrefix(what, "send"):
 		m.changePacket(st)
 	}
 }
@@ -278,7 +278,7 @@ func (m *mutation) changePacket(st *scenario.Step) {
 // capAcknowledgment shortens the timeout of WAIT and WAITAOF. If the mutant has no replica, the reply could otherwise come just as the
 // harness gives up on it.
 func capAcknowledgment(c *scenario.Case, st *scenario.Step) {
-	if what := runner.Describe(c, st); what == "WAIT" || what == "WAITAOF" {
+	if what := verb.Describe(c, st); what == "WAIT" || what == "WAITAOF" {
 		last := &st.Words[len(st.Words)-1]
 		if ms, err := strconv.ParseInt(last.String(), 10, 32); err == nil && ms > caserun.MaxWait.Milliseconds() {
 			*last = scenario.Lit(strconv.FormatInt(caserun.MaxWait.Milliseconds(), 10))
@@ -326,13 +326,13 @@ func (m *mutation) finish() *scenario.Case {
 		m.orderID(st)
 		m.syncAtOnce(st)
 	}
-	out, err := runner.Validate(m.c)
+	out, err := verb.Validate(m.c)
 	if err != nil {
 		return nil
 	}
 	if m.keep > 0 {
-		if tail := runner.Read(out)[m.keep:]; len(tail) == 0 ||
-			slices.ContainsFunc(tail, func(st *runner.Reading) bool { return !plain(st) }) {
+		if tail := verb.Read(out)[m.keep:]; len(tail) == 0 ||
+			slices.ContainsFunc(tail, func(st *verb.Reading) bool { return !plain(st) }) {
 			return nil
 		}
 	}
@@ -342,7 +342,7 @@ func (m *mutation) finish() *scenario.Case {
 // excluded reports whether a step may not appear in a mutant: package varies excludes its command, or the name contains a NUL, which Redis
 // looks up nondeterministically (docs/generated/findings.md).
 func excluded(c *scenario.Case, st *scenario.Step) bool {
-	what := runner.Describe(c, st)
+	what := verb.Describe(c, st)
 	if what == "" || what[0] < 'A' || what[0] > 'Z' {
 		return false
 	}

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
-	"github.com/slotdiff/slotdiff/fuzz/varies"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/fuzz/cases/caserun"
+	"github.com/slotdiff/slotdiff/fuzz/input/varies"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // maxNodes limits the nodes of a seed, because the traffic between more nodes depends on timing.
@@ -31,7 +31,7 @@ func usable(c *scenario.Case) bool {
 			return false
 		}
 		// A node with a full disk exits by design, which looks like a crash.
-		if len(st.Conds) > 0 || strings.HasPrefix(runner.Describe(c, st), "disk ") {
+		if len(st.Conds) > 0 || strings.HasPrefix(verb.Describe(c, st), "disk ") {
 			return false
 		}
 	}
@@ -56,7 +56,7 @@ const leastTail = 2
 
 func newSeed(c *scenario.Case) *seed {
 	s := &seed{Case: c}
-	steps := runner.Read(c)
+	steps := verb.Read(c)
 	nodes := 0
 	for i, st := range steps {
 		if !plain(st) {
@@ -65,7 +65,7 @@ func newSeed(c *scenario.Case) *seed {
 		if st.Step.Actor == "node" {
 			nodes++
 		}
-		_, sends := st.Op.(*runner.SendPacket)
+		_, sends := st.Op.(*verb.SendPacket)
 		s.hasRoles = s.hasRoles || sends || replicates.MatchString(st.Step.Text())
 	}
 	if nodes > 1 || len(steps)-s.setup < leastTail { // a second node would see the writes at an unpredictable time
@@ -75,7 +75,7 @@ func newSeed(c *scenario.Case) *seed {
 	key.WriteString(c.Header.Omit)
 	for _, st := range steps[:s.setup] {
 		key.WriteString("\n" + st.Step.Text() + "\n" + strings.Join(st.Step.Expect, "\n"))
-		if op, ok := st.Op.(*runner.Command); ok && caserun.HasFlag(op.Words, "write") {
+		if op, ok := st.Op.(*verb.Command); ok && caserun.HasFlag(op.Words, "write") {
 			s.writes = true
 		}
 	}
@@ -84,8 +84,8 @@ func newSeed(c *scenario.Case) *seed {
 }
 
 // plain reports whether a step is a command that is answered at once and changes nothing but data and its own connection.
-func plain(st *runner.Reading) bool {
-	op, ok := st.Op.(*runner.Command)
+func plain(st *verb.Reading) bool {
+	op, ok := st.Op.(*verb.Command)
 	if !ok || len(op.Words) == 0 || caserun.HasFlag(op.Words, "admin", "blocking") {
 		return false
 	}

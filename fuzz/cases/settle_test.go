@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
+	"github.com/slotdiff/slotdiff/fuzz/cases/caserun"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 

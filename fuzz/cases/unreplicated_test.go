@@ -5,11 +5,11 @@ import (
 	"os"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
+	"github.com/slotdiff/slotdiff/fuzz/cases/caserun"
+	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 func TestWritesThatAReplicaMissesAreHeldBack(t *testing.T) {

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
-	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/base/clock"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/live"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/plan"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/virtual"
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
 // This file chooses between real and virtual time.

@@ -1,8 +1,8 @@
-// Package cluster (not meant for import) is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the
+// Package cluster is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the
 // target and, unless invariants decide, on one of the oracle. Every violation is reported, and triage decides whether it counts.
 //
 // The packages below it draw the schedules (plan), run them (live) and hold the rules (check). The clients and the check of
-// their history are in internal/harness/workload.
+// their history are in fuzz/cluster/workload.
 //
 // A schedule consists of rounds, each with new keys, so that a write lost in one round cannot be put down to a failover in the next. In
 // virtual time, four schedules in five are storms of ten to thirty faults and commands in a few seconds. A broken rule of the protocol does
@@ -26,22 +26,22 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
-	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
-	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
-	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/check"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/live"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/plan"
+	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/input/effort"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
+	"github.com/slotdiff/slotdiff/fuzz/schedule"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
-	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/base/resources"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+	"github.com/slotdiff/slotdiff/harness/bugs"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -161,7 +161,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	s := e.opts.Schedule
 	var held map[string]uint64
 	if s == nil {
-		s, held = scheduleinput.Avoid(e.avoid, plan.Generate(seed, e.opts.Plan, e.means), seed)
+		s, held = schedule.Avoid(e.avoid, plan.Generate(seed, e.opts.Plan, e.means), seed)
 	}
 	sides := []live.Side{e.target}
 	if e.needsReference(s) {
@@ -169,7 +169,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	}
 	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
 	onlyStarved := target.Starved && len(target.Violations) == 0 && err == nil
-	if onlyStarved && triage.Overloads(e.referenceKind, e.solo(ctx, s, e.oracle), e.solo(ctx, s, e.target)) {
+	if onlyStarved && e.overloads(ctx, s) {
 		target.Starved, target.Violations = false, []*record.Violation{target.Awaited}
 	}
 	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference), Held: held}
@@ -227,12 +227,15 @@ func (e *Engine) whyWaived() string {
 	return "the reference does it too"
 }
 
-// solo returns a function that runs a schedule on one side alone, for the judge.
-func (e *Engine) solo(ctx context.Context, s *sim.Schedule, side live.Side) func() triage.Solo {
-	return func() triage.Solo {
-		run, _, err := e.runOn(ctx, s, live.Options{}, side)
-		return triage.Solo{Complete: run.Complete && err == nil, Starved: run.Starved}
-	}
+// overloads runs a schedule on each side alone, so that the judge can say whether the target is to blame for a lack of processor time.
+func (e *Engine) overloads(ctx context.Context, s *sim.Schedule) bool {
+	return triage.Overloads(e.referenceKind, func() bool {
+		run, _, err := e.runOn(ctx, s, live.Options{}, e.oracle)
+		return err == nil && run.Complete && !run.Starved
+	}, func() bool {
+		run, _, _ := e.runOn(ctx, s, live.Options{}, e.target)
+		return run.Starved
+	})
 }
 
 // measures counts the failovers in the rounds that were checked, and compares the sides if both got to the end.
@@ -347,7 +350,7 @@ func (e *Engine) knownBug(v *record.Violation) string {
 	return e.reference.Shown(v.Cause)
 }
 
-func marshal(s *sim.Schedule) []byte { return scheduleinput.Base{Schedule: s}.Text() }
+func marshal(s *sim.Schedule) []byte { return schedule.Base{Schedule: s}.Text() }
 
 // saved returns the text of a schedule's file, which names this engine.
 func saved(s *sim.Schedule) []byte {

@@ -7,16 +7,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
-	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
-	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/plan"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
+	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/schedule"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // finding is a violation that one side has shown, as [subject.Evidence].
@@ -54,11 +54,11 @@ func (f *finding) cause() cause.Cause {
 	kind := cause.Invariant
 	switch {
 	case f.ofOracle:
-		kind = cause.OracleCrash
+		kind = causekey.OracleCrash
 	case f.violation.Check == record.Crash:
-		kind = cause.TargetCrash
+		kind = causekey.TargetCrash
 	case f.violation.Check == record.Hang:
-		kind = cause.TargetHang
+		kind = causekey.TargetHang
 	}
 	detail, _, _ := strings.Cut(f.violation.Detail, "\n")
 	return cause.Cause{Kind: kind, Core: "cluster " + f.violation.Key(), Title: f.violation.Cause + ": " + detail}
@@ -164,7 +164,7 @@ func (f *finding) Describe(p subject.Proof) subject.Description {
 		head += subject.RealTimeMark + p.RealTime + "\n"
 	}
 	_, detail, _ := strings.Cut(f.violation.Detail, "\n")
-	d := scheduleinput.Describe(append([]byte(head), saved(f.input.Schedule)...), f.cause(), detail)
+	d := schedule.Describe(append([]byte(head), saved(f.input.Schedule)...), f.cause(), detail)
 	d.Timeline = f.timeline
 	return d
 }

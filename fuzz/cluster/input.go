@@ -5,21 +5,21 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
-	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
-	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
-	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/live"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/plan"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
+	"github.com/slotdiff/slotdiff/fuzz/input/subject"
+	"github.com/slotdiff/slotdiff/fuzz/schedule"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // This file lets triage run schedules.
 
 // Format implements [subject.Engine].
 func (e *Engine) Format() subject.Format {
-	f := scheduleinput.Format(false, func(s *sim.Schedule) subject.Input {
+	f := schedule.Format(false, func(s *sim.Schedule) subject.Input {
 		if e.opts.Schedule != nil {
 			s = e.onChosenClock(s)
 		}
@@ -32,7 +32,7 @@ func (e *Engine) Format() subject.Format {
 
 // input is a schedule as a [subject.Input].
 type input struct {
-	scheduleinput.Base
+	schedule.Base
 	engine  *Engine
 	options live.Options
 	// drawn is the schedule of the episode, of which this one is a part.
@@ -40,7 +40,7 @@ type input struct {
 }
 
 func (e *Engine) inputOf(s *sim.Schedule) input {
-	return input{Base: scheduleinput.Base{Schedule: s}, engine: e, drawn: s}
+	return input{Base: schedule.Base{Schedule: s}, engine: e, drawn: s}
 }
 
 // Virtual implements [subject.Input].

@@ -3,22 +3,12 @@ package cluster
 import (
 	"cmp"
 
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
-	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/live"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/plan"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
-
-// These bound the size of a cluster.
-const (
-	MinShards   = plan.MinShards
-	MaxShards   = plan.MaxShards
-	MaxReplicas = plan.MaxReplicas
-)
-
-// AllFaults has every kind of fault.
-const AllFaults = plan.All
 
 // Options say what an engine runs.
 type Options struct {

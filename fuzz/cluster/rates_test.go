@@ -6,12 +6,12 @@ import (
 	"context"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
-	"github.com/slotdiff/slotdiff/internal/test/ratetest"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/live"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/tests/ratetest"
 )
 
 func TestErrorRatesOfSchedules(t *testing.T) {

@@ -6,13 +6,14 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/check"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/live"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -47,6 +48,6 @@ func grantsEarlyVote(ctx context.Context, env campaign.Env) bool {
 	c := env.Corpus[at].Clone()
 	last := slices.IndexFunc(c.StepList(), func(st *scenario.Step) bool { return slices.Equal(st.Expect, []string{"nothing"}) })
 	c.Keep(func(i int, _ *scenario.Step) bool { return i <= last })
-	res := runner.Run(ctx, c, runner.Config{Oracle: env.Oracle, Mode: runner.Strict, Explore: true, SkipEnd: true})
+	res := runner.Run(ctx, c, runner.Config{Oracle: env.Oracle, Mode: verdict.Strict, Explore: true, SkipEnd: true})
 	return len(res.Steps) == last+1 && strings.HasPrefix(strings.Join(res.Steps[last].Oracle.Given(), "\n"), "FAILOVER_AUTH_ACK")
 }

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 //go:embed timeline.tmpl

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/internal/base/rounds"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/rounds"
 )
 
 // Speed is the number of command pairs that an engine compares in a second. Its ceiling is the rate for the same bytes over plain sockets,

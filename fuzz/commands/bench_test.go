@@ -4,9 +4,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/answer/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -52,7 +53,7 @@ func BenchmarkStreamAsCase(b *testing.B) {
 			b.Fatal(d, err)
 		}
 		sessions += time.Since(began)
-		c, err := runner.Validate(pipelinedCase(ep.topo, ep.ops(&difference{window: -1, sent: len(ep.p.sent)}), "a stream", 1))
+		c, err := verb.Validate(pipelinedCase(ep.topo, ep.ops(&difference{window: -1, sent: len(ep.p.sent)}), "a stream", 1))
 		if err != nil {
 			b.Fatal(err)
 		}

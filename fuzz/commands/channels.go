@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

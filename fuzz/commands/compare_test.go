@@ -3,7 +3,7 @@ package commands
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 )
 
 // The two servers' clocks may be 20 s apart, whatever the unit of the reply.

@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -74,7 +75,7 @@ func (bed *testbed) probeDirectives() (disputed [][2]string, err error) {
 func (e *Engine) queueSetting(t *cmdgen.Topology, name, value string) {
 	note := fmt.Sprintf("only one side accepts CONFIG SET %s %s", name, value)
 	c := caseOf(t, []cmdgen.Op{{Argv: cmdgen.Texts("CONFIG", "SET", name, value)}}, note, 0)
-	e.queued = append(e.queued, triage.Candidate{Case: c, Kind: triage.Divergence, Note: note, Small: true})
+	e.queued = append(e.queued, triage.Candidate{Case: c, Kind: causekey.Divergence, Note: note, Small: true})
 }
 
 // acceptedValues tries values for a directive and restores the present one, which it returns too.

@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // difference is a pair of replies that differ, or a failure of one side.
@@ -63,10 +64,10 @@ func (d *difference) cause() string {
 			return d.what
 		}
 	case faultInvariant, faultReport:
-		return fmt.Sprintf("%d %d %s", d.fault, d.side, cause.Fold(d.what))
+		return fmt.Sprintf("%d %d %s", d.fault, d.side, safetext.Fold(d.what))
 	case faultCrash: // without a crash site, d.what quotes the log, whose times and process ids differ in every crash
 		if cause.Crash(d.log) == "" {
-			return fmt.Sprintf("%d %d %s", d.fault, d.side, cause.Fold(d.what))
+			return fmt.Sprintf("%d %d %s", d.fault, d.side, safetext.Fold(d.what))
 		}
 	case faultHang: // the first command without a reply need not be the one that hangs
 		return fmt.Sprintf("%d %d", d.fault, d.side)

@@ -1,4 +1,4 @@
-// Package commands (not meant for import) fuzzes what clients see. It generates streams of commands, sends each to two cluster nodes with the
+// Package commands fuzzes what clients see. It generates streams of commands, sends each to two cluster nodes with the
 // same topology, and compares the replies and the resulting state.
 //
 // An episode is one stream of commands, generated from one seed and sent to both sides. A campaign runs many episodes.

@@ -11,16 +11,18 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -59,8 +61,6 @@ type Options struct {
 	Corpus []*scenario.Case
 	// Bugs has the known bugs whose commands are left out. It may be nil.
 	Bugs avoid.Source
-	// Deprecated: Situations are ignored.
-	Situations Situations
 	// Progress receives one line about each slow step, and one about what is left out for the target. It may be nil.
 	Progress func(line string)
 }
@@ -223,12 +223,12 @@ func (e *Engine) worthShrinking(d *difference) bool {
 }
 
 // faultKinds maps a fault and the side that has it to the kind of finding.
-var faultKinds = map[fault][2]triage.Kind{
-	faultDiffers:   {triage.Divergence, triage.Divergence},
-	faultCrash:     {triage.OracleCrash, triage.TargetCrash},
-	faultHang:      {triage.OracleHang, triage.TargetHang},
-	faultInvariant: {triage.OracleCorrupt, triage.Invariant},
-	faultReport:    {triage.OracleCorrupt, triage.Invariant},
+var faultKinds = map[fault][2]cause.Kind{
+	faultDiffers:   {causekey.Divergence, causekey.Divergence},
+	faultCrash:     {causekey.OracleCrash, causekey.TargetCrash},
+	faultHang:      {causekey.OracleHang, causekey.TargetHang},
+	faultInvariant: {causekey.OracleCorrupt, cause.Invariant},
+	faultReport:    {causekey.OracleCorrupt, cause.Invariant},
 }
 
 // accepted reports whether the baseline accepts a difference before reduction, and counts it if so. Such a difference is neither shrunk nor

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

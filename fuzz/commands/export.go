@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 )
 
 // caseOf returns a self-contained case that sends ops one at a time.

@@ -7,14 +7,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/crash"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -78,7 +80,7 @@ func (e *Engine) queueRefusal(err error) queuedRefusal {
 	note := err.Error()
 	_, again := e.notes[note]
 	e.notes[note] = note
-	e.queued = append(e.queued, triage.Candidate{Case: caseOf(e.bed.topo, nil, note, 0), Kind: triage.Divergence, Note: note, Small: true, Again: again})
+	e.queued = append(e.queued, triage.Candidate{Case: caseOf(e.bed.topo, nil, note, 0), Kind: causekey.Divergence, Note: note, Small: true, Again: again})
 	return queuedRefusal{err, again}
 }
 
@@ -188,7 +190,7 @@ func failureReason(err error) string {
 	}
 	// The log is folded before it is cut, or the cut would move with the length of a process id.
 	first, log, _ := strings.Cut(err.Error(), "\n")
-	return oneLine(strings.TrimSpace(first + " " + cause.Fold(strings.ReplaceAll(log, "\n", " "))))
+	return oneLine(strings.TrimSpace(first + " " + safetext.Fold(strings.ReplaceAll(log, "\n", " "))))
 }
 
 // errBothSilent means that both servers are alive and fail to answer in the same way.

@@ -12,16 +12,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/crash"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
-	"github.com/slotdiff/slotdiff/internal/test/ratetest"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
+	"github.com/slotdiff/slotdiff/tests/ratetest"
 )
 
 // A server that dies after its stream is a finding of that stream, and the campaign continues.
@@ -38,7 +39,7 @@ func TestDeathAfterStream(t *testing.T) {
 		t.Fatal("the server survived")
 	}
 	<-s.node.Done()
-	if found := episodes(t, e, 2, 3); len(found) != 1 || found[0].Kind != triage.OracleCrash || found[0].Case == nil {
+	if found := episodes(t, e, 2, 3); len(found) != 1 || found[0].Kind != causekey.OracleCrash || found[0].Case == nil {
 		t.Fatalf("the crash gives %+v", found)
 	}
 }
@@ -90,7 +91,7 @@ func TestHangAtTheDeadline(t *testing.T) {
 		return watchedConn{c, func() { time.AfterFunc(stallTime, cancel) }}, nil
 	})
 	_, found, err := e.Episode(ctx, 2)
-	if !errors.Is(err, context.Canceled) || len(found) != 1 || found[0].Kind != triage.TargetHang {
+	if !errors.Is(err, context.Canceled) || len(found) != 1 || found[0].Kind != causekey.TargetHang {
 		t.Fatalf("got %v and %+v", err, found)
 	}
 }
@@ -153,7 +154,7 @@ func TestLoggedReport(t *testing.T) {
 	if err != nil || len(found) != 1 || stats.Commands < 5000 {
 		t.Fatalf("%d commands, %v: %+v", stats.Commands, err, found)
 	}
-	if c := found[0]; c.Kind != triage.Invariant || c.Note != "target: logged undefined behavior: division by zero in watchCommand" {
+	if c := found[0]; c.Kind != cause.Invariant || c.Note != "target: logged undefined behavior: division by zero in watchCommand" {
 		t.Errorf("the candidate is %s: %s", c.Kind, c.Note)
 	}
 	if text := string(scenario.Format(found[0].Case)); !strings.Contains(text, " WATCH ") || strings.Count(text, "\na/c") > 1000 {
@@ -173,7 +174,7 @@ func TestHangInTheSetUp(t *testing.T) {
 		return n
 	})
 	_, found, err := newEngine(t, Options{Oracle: d, Target: target}).Episode(t.Context(), 1)
-	if err == nil || len(found) != 1 || found[0].Kind != triage.TargetHang {
+	if err == nil || len(found) != 1 || found[0].Kind != causekey.TargetHang {
 		t.Errorf("got %v and %+v", err, found)
 	}
 }
@@ -236,12 +237,12 @@ func TestLostReplyAtTheDeadline(t *testing.T) {
 			ctx, cancel := context.WithCancel(ctx)
 			defer cancel()
 			time.AfterFunc((stallTime+replyTimeout)/2, cancel)
-			want := []triage.Kind{triage.Divergence}
+			want := []cause.Kind{causekey.Divergence}
 			if both {
 				want = nil
 			}
 			stats, found, err := e.Episode(ctx, seed)
-			var got []triage.Kind
+			var got []cause.Kind
 			for _, c := range found {
 				got = append(got, c.Kind)
 			}

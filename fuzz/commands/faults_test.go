@@ -8,25 +8,25 @@ import (
 	"testing"
 	"time"
 
+	calibratefaults "github.com/slotdiff/slotdiff/app/calibrate/faults"
+	"github.com/slotdiff/slotdiff/app/calibrate/planted"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/harness/calibrate"
-	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/process"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // faultsEnv selects the injected faults to look for: "all", which takes minutes, or names separated by commas. The default is a few, and
 // .ci/nightly asks for all.
 const faultsEnv = "SLOTDIFF_PLANTS"
 
-// faultNames are faults of harness/calibrate that commands can show. The first few are quick to find, and each is of another kind.
+// faultNames are faults of app/calibrate/faults that commands can show. The first few are quick to find, and each is of another kind.
 var faultNames = []string{
 	"incr-has-no-key", "no-tryagain", "queue-error-is-no-matter",
 	"eval-has-no-keys", "rename-has-one-key", "destination-is-no-key", "ask-for-what-is-here", "no-ask", "asking-does-nothing",
@@ -56,11 +56,11 @@ func TestFaultsAreFound(t *testing.T) {
 	default:
 		wanted = strings.Split(env, ",")
 	}
-	faults, err := calibrate.Select(calibrate.Faults(), wanted)
+	faults, err := calibratefaults.Select(calibratefaults.Faults(), wanted)
 	if err != nil {
 		t.Fatal(err)
 	}
-	overlay, err := calibrate.Combine("../..", faults)
+	overlay, err := calibratefaults.Combine("../..", faults)
 	if err != nil {
 		t.Fatal(err)
 	}

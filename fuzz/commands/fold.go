@@ -1,6 +1,6 @@
 package commands
 
-import "github.com/slotdiff/slotdiff/internal/base/lazyre"
+import "github.com/slotdiff/slotdiff/internal/lazyre"
 
 // folder maps the ids and ports of one side to names. It replaces only entire words, because the digits of a port may be part of a time.
 type folder map[string]string

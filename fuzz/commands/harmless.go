@@ -3,7 +3,7 @@ package commands
 import (
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

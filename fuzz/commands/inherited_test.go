@@ -12,12 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
 
 // garbled is a server behind a proxy that edits its replies.
@@ -203,7 +204,7 @@ func TestIrregularCrashThatTheReferenceHasInAReplay(t *testing.T) {
 				Commands: 500, Window: 8, ShrinkBudget: time.Minute, Progress: func(string) { replaying.Store(true) },
 			})
 			_, found, err := e.Episode(t.Context(), 0)
-			i := slices.IndexFunc(found, func(c triage.Candidate) bool { return c.Kind == triage.TargetCrash })
+			i := slices.IndexFunc(found, func(c triage.Candidate) bool { return c.Kind == causekey.TargetCrash })
 			if err != nil || i < 0 || (found[i].Asked != nil && found[i].Asked.OnBoth) != referenceCrashes {
 				t.Fatalf("%v: %+v", err, found)
 			}
@@ -232,7 +233,7 @@ func TestCrashOfBothSides(t *testing.T) {
 		_, _ = s.admin.Do("DEBUG", "ASSERT")
 		<-s.node.Done()
 	}
-	if found := episodes(t, e, 2); len(found) != 1 || found[0].Kind != triage.TargetCrash || found[0].Asked == nil || !found[0].Asked.OnBoth {
+	if found := episodes(t, e, 2); len(found) != 1 || found[0].Kind != causekey.TargetCrash || found[0].Asked == nil || !found[0].Asked.OnBoth {
 		t.Fatalf("the crashes give %+v", found)
 	}
 }

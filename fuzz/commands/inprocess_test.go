@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/internal/app/inprocess"
+	"github.com/slotdiff/slotdiff/app/lever/inprocess"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	node "github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
 
 // largeSeed returns the first seed whose case has all the texts in its comment.

@@ -5,16 +5,18 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
-	"github.com/slotdiff/slotdiff/internal/test/ratetest"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
+	"github.com/slotdiff/slotdiff/tests/ratetest"
 )
 
 // episodes runs some seeds, which must not fail, and returns their candidates.
@@ -128,11 +130,11 @@ func TestFactIsFoundAndReplays(t *testing.T) {
 	if len(found) != 1 || !found[0].Small {
 		t.Fatalf("%+v", found)
 	}
-	c, err := runner.Validate(found[0].Case)
+	c, err := verb.Validate(found[0].Case)
 	if err != nil {
 		t.Fatal(err)
 	}
-	res := runner.Run(t.Context(), c, runner.Config{Oracle: redis, Target: target, Mode: runner.Strict, Explore: true, SkipEnd: true})
+	res := runner.Run(t.Context(), c, runner.Config{Oracle: redis, Target: target, Mode: verdict.Strict, Explore: true, SkipEnd: true})
 	if key, _ := triage.Judge(nil, c, res); key != "divergence snapshot: saved" {
 		t.Errorf("%s replays as %q: %s", found[0].Note, key, res.Cause)
 	}

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	cluster "github.com/slotdiff/slotdiff/internal/harness/topology"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/observe/topology"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -75,9 +75,9 @@ func (bed *testbed) startCluster(ctx context.Context, s *side, t *cmdgen.Topolog
 	}
 	switch {
 	case (s.index == targetSide || bed.alike) && bed.hook != "":
-		s.builder = &cluster.Hook{Command: bed.hook}
+		s.builder = &topology.Hook{Command: bed.hook}
 	case !server.Lacks.Has(feature.Admin):
-		s.builder = cluster.Commands{}
+		s.builder = topology.Commands{}
 	}
 	return s.reconnect()
 }
@@ -107,9 +107,9 @@ func (s *side) applyTopology(ctx context.Context, t *cmdgen.Topology) error {
 	if s.builder == nil {
 		return nil // the server owns every slot from its start
 	}
-	var members cluster.Topology
+	var members topology.Topology
 	for i, n := range append([]oracle.Node{s.node}, s.peers...) {
-		m := cluster.Node{Name: cmdgen.NodeName, Slots: t.Mine, Epoch: uint64(i + 1), Addr: n.Addr(), Bus: n.BusAddr()}
+		m := topology.Node{Name: cmdgen.NodeName, Slots: t.Mine, Epoch: uint64(i + 1), Addr: n.Addr(), Bus: n.BusAddr()}
 		if i == 0 {
 			m.Migrating, m.Importing = openTo("p", t.Migrating), openTo("p", t.Importing)
 		} else {
@@ -139,6 +139,6 @@ func openTo(peer string, slots []uint16) map[uint16]string {
 
 // declined reports whether a build failed because the target cannot have the topology, so that a simpler layout may work.
 func declined(err error) bool {
-	e, ok := errors.AsType[*cluster.Error](err)
+	e, ok := errors.AsType[*topology.Error](err)
 	return errors.Is(err, errRefused) || ok && e.Refused
 }

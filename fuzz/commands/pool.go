@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 )
 
 // pool runs episodes at once, each on the servers of an idle engine. The engine that gets the first episode provides the other methods.
@@ -30,7 +30,7 @@ func NewParallel(opts Options, n int) campaign.Engine {
 }
 
 // Learn adds the commands that the reference has gained, and must precede the first episode.
-func (p *pool) Learn(reference calls.Catalog) {
+func (p *pool) Learn(reference cmdgen.CallCatalog) {
 	catalog := reference.ForSwarm().ForStreams()
 	for _, e := range p.all {
 		e.catalog = catalog

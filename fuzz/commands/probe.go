@@ -10,15 +10,16 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -285,8 +286,8 @@ func (e *Engine) queueReports(t *cmdgen.Topology, ops []cmdgen.Op) {
 }
 
 func newMissingCommand(args []string, want, got resp.Value) missingCommand {
-	name := runner.Describe(&scenario.Case{}, &scenario.Step{Actor: cmdgen.NodeName, Words: scenario.Words(args...)})
+	name := verb.Describe(&scenario.Case{}, &scenario.Step{Actor: cmdgen.NodeName, Words: scenario.Words(args...)})
 	class := cause.Difference(canonical("", want, nil), canonical("", got, nil))
-	key := cause.Stable(fmt.Sprintf("%s %s: %s", cause.Divergence, name, class))
-	return missingCommand{name, verdict.Cause{Key: key, General: key, Kind: string(cause.Divergence), Title: "the target lacks " + name}}
+	key := cause.Stable(fmt.Sprintf("%s %s: %s", causekey.Divergence, name, class))
+	return missingCommand{name, verdict.Cause{Key: key, General: key, Kind: string(causekey.Divergence), Title: "the target lacks " + name}}
 }

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // timeForWrites is the time that a campaign of two builds must have left to probe each write. On a slow server that takes half a minute, and two

@@ -6,10 +6,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/bugs"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -80,7 +81,7 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 				}
 				note := "target: has the Redis bug " + h.name
 				c := caseOf(cmdgen.OwnsAll().WithConfig(ep.topo.Config), ops, note, ep.seed)
-				e.queued = append(e.queued, triage.Candidate{Case: c, Kind: triage.Invariant, Note: note, Small: true})
+				e.queued = append(e.queued, triage.Candidate{Case: c, Kind: cause.Invariant, Note: note, Small: true})
 			}
 		}
 	}

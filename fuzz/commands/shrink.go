@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/shrink"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -129,7 +129,7 @@ func (s *shrinker) ends() {
 
 // runs drops runs of commands. The last one, which shows the difference, stays.
 func (s *shrinker) runs() {
-	for lo, hi := range shrink.Spans(s.ctx, func() int { return len(s.ops) - 1 }) {
+	for lo, hi := range reduce.Spans(s.ctx, func() int { return len(s.ops) - 1 }) {
 		s.try(s.topo, slices.Concat(s.ops[:lo], s.ops[hi:]))
 	}
 }

@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/harness/puppet"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	cluster "github.com/slotdiff/slotdiff/internal/harness/topology"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/harness/observe/topology"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/harness/peer/puppet"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -42,7 +42,7 @@ type side struct {
 	node oracle.Node // nil until the node is started
 	// peers are the real nodes that take the place of the puppets, and builder gives the cluster its topology.
 	peers   []oracle.Node
-	builder cluster.Builder
+	builder topology.Builder
 	// settings holds the directives that differ from the node's defaults.
 	settings map[string]string
 	fold     folder

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 )
 
 // steering keeps streams away from the inherited crashes that end many of them. It spends no extra runs on finding the trigger. The trigger is

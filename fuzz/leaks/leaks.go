@@ -1,4 +1,4 @@
-// Package leaks (not meant for import) is the engine of `slotdiff fuzz leaks`, which tests the bundled node inside this process. Package
+// Package leaks is the engine of `slotdiff fuzz leaks`, which tests the bundled node inside this process. Package
 // leakcheck sends the packets.
 //
 // Invariant: no baseline accepts a leak.
@@ -14,10 +14,12 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/leakcheck"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/leaks/leakcheck"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Engine is a [campaign.Engine] whose episode sends mutated packets to the bundled node, and fails if the process leaks memory,
@@ -71,7 +73,7 @@ type leak struct {
 // Cause implements [triage.Subject]. A leak counts as a crash, because it ends in one.
 func (l *leak) Cause() cause.Cause {
 	first, _, _ := strings.Cut(l.err.Error(), "\n")
-	return cause.Cause{Kind: cause.TargetCrash, Core: cause.Fold(first), Title: first}
+	return cause.Cause{Kind: causekey.TargetCrash, Core: safetext.Fold(first), Title: first}
 }
 
 // Investigate implements [triage.Subject].
@@ -86,7 +88,7 @@ func (l *leak) Investigate(_, _ context.Context, _ int) (*triage.Investigation, 
 	}
 	file := evidence.File{Name: "samples.txt", Data: fmt.Appendln(text, l.err)}
 	return &triage.Investigation{
-		Group: triage.Group{Confirmed: 1, Times: 1}, Result: triage.ResultOf(l, sha256.Sum256(file.Data), time.Now()),
+		Group: triage.Finding{Confirmed: 1, Times: 1}, Result: triage.ResultOf(l, sha256.Sum256(file.Data), time.Now()),
 		Files: []evidence.File{file}, Replay: func(string) string { return evidence.CommandLine(words...) },
 	}, nil
 }

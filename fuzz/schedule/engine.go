@@ -7,15 +7,14 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
-	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
-	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/input/subject"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 )
 
 // Engine is a [campaign.Engine] that simulates one cluster in each episode.
@@ -40,7 +39,7 @@ func (e *Engine) Episode(_ context.Context, seed uint64) (campaign.Stats, []tria
 	s := e.Only
 	var held map[string]uint64
 	if s == nil {
-		s, held = scheduleinput.Avoid(e.Avoid, Generate(seed, e.Nodes), seed)
+		s, held = Avoid(e.Avoid, Generate(seed, e.Nodes), seed)
 	}
 	st, err := sim.Run(s, e.Options)
 	stats := campaign.Stats{Packets: st.Frames, Held: held, Measures: map[string]float64{
@@ -57,7 +56,7 @@ func (e *Engine) Episode(_ context.Context, seed uint64) (campaign.Stats, []tria
 
 // Format implements [subject.Engine].
 func (e *Engine) Format() subject.Format {
-	f := scheduleinput.Format(true, func(s *sim.Schedule) subject.Input { return e.inputOf(s) })
+	f := Format(true, func(s *sim.Schedule) subject.Input { return e.inputOf(s) })
 	f.Replay = func(path string) string { return evidence.CommandLine("replay", path) }
 	f.Register, f.Avoid, f.Given = register.New(), e.Avoid, e.Only != nil
 	return f
@@ -65,11 +64,11 @@ func (e *Engine) Format() subject.Format {
 
 // input is a schedule as a [subject.Input].
 type input struct {
-	scheduleinput.Base
+	Base
 	engine *Engine
 }
 
-func (e *Engine) inputOf(s *sim.Schedule) input { return input{scheduleinput.Base{Schedule: s}, e} }
+func (e *Engine) inputOf(s *sim.Schedule) input { return input{Base{Schedule: s}, e} }
 
 // simulate returns nil for a schedule that breaks no invariant.
 func (in input) simulate() (*violated, error) {
@@ -105,7 +104,7 @@ func (v *violated) cause() cause.Cause {
 		Title: fmt.Sprintf("seed %d, event %d breaks %v", v.input.Schedule.Seed, v.violation.Event, v.violation),
 	}
 	if !acceptable {
-		c.Kind = cause.TargetCrash
+		c.Kind = causekey.TargetCrash
 	}
 	return c
 }
@@ -137,7 +136,7 @@ func (v *violated) Describe(p subject.Proof) subject.Description {
 	if err != nil {
 		panic(err) // a schedule always marshals
 	}
-	return scheduleinput.Describe(text, v.cause(), "")
+	return Describe(text, v.cause(), "")
 }
 
 func (v *violated) Files(_ context.Context, p subject.Proof) []evidence.File {

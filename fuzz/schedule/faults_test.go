@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 var update = flag.Bool("update", false, "write the table of injected faults into docs/generated/simulator-faults.md")

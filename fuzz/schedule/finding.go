@@ -1,42 +1,19 @@
 package schedule
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/textfile"
 )
-
-// Ext is the extension of a saved finding.
-const Ext = scheduleinput.Ext
 
 // maxTries limits the runs that the reduction of a finding may take.
 const maxTries = 2000
-
-// Save reduces a schedule that violates an invariant, until ctx ends, and returns the text of its file. The file names the fault that
-// was injected, so that it replays without flags.
-func Save(ctx context.Context, s *sim.Schedule, fault sim.Fault, violation *sim.Broken) ([]byte, error) {
-	small := Reduce(s, maxTries, func(try *sim.Schedule) bool {
-		if ctx.Err() != nil {
-			return false
-		}
-		_, err := sim.Run(try, sim.Options{Plant: fault})
-		b, ok := errors.AsType[*sim.Broken](err)
-		if ok = ok && b.Cause() == violation.Cause(); ok {
-			violation = b
-		}
-		return ok
-	})
-	return Text(small, len(s.Events), fault, violation)
-}
 
 // Text returns the file of a schedule that has been reduced. from is its original number of events.
 func Text(small *sim.Schedule, from int, fault sim.Fault, violation *sim.Broken) ([]byte, error) {

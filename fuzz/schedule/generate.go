@@ -1,5 +1,5 @@
-// Package schedule (not meant for import) is the engine of `slotdiff fuzz schedule`. It generates fault schedules from seeds, and reduces and
-// saves those that violate an invariant. Running and judging a schedule is left to harness/sim.
+// Package schedule is the engine of `slotdiff fuzz schedule`. It generates fault schedules from seeds, and reduces and
+// saves those that violate an invariant. Running and judging a schedule is left to fuzz/sim.
 //
 // Invariant: a generated schedule depends only on its seed and the number of nodes.
 package schedule
@@ -10,7 +10,7 @@ import (
 
 	fuzz "github.com/google/gofuzz"
 
-	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
 	"github.com/slotdiff/slotdiff/slot"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/shrink"
-	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
 )
 
 // Reduce shrinks a schedule while fails returns true, calling it at most tries times. It drops shorter and shorter runs of events, then shortens the
@@ -40,7 +40,7 @@ func (r *reducer) accept(events []sim.Event) bool {
 
 // drop removes events, half of them at first and one at a time in the end. It keeps their delay if the failure needs it.
 func (r *reducer) drop() {
-	for lo, hi := range shrink.Spans(context.Background(), func() int { return len(r.best.Events) }) {
+	for lo, hi := range reduce.Spans(context.Background(), func() int { return len(r.best.Events) }) {
 		if !r.accept(without(r.best.Events, lo, hi, false)) && hi < len(r.best.Events) {
 			r.accept(without(r.best.Events, lo, hi, true))
 		}

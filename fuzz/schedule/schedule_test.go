@@ -5,8 +5,8 @@ import (
 	"flag"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/fuzz/sim"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 )
 
 var (

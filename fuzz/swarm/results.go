@@ -10,19 +10,18 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
-	"github.com/slotdiff/slotdiff/fuzz/internal/dropped"
-	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
-	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/engine"
+	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/input/subject"
+	"github.com/slotdiff/slotdiff/fuzz/input/trace"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/virtual/answers"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	caserunner "github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // Part is what a campaign adds to a run of cases: its checks with the traces of their noise, or one finding with its files.
@@ -46,7 +45,7 @@ func Parts(prefix string, sum *campaign.Summary, began time.Time) ([]Part, error
 		checks.Unreached, checks.Cause = outcome.Stopped, "no episode was completed; give it more time"
 	}
 	triage.Conclude(checks, sum.Policy)
-	noise, readErr := dropped.Read(sum.Dir)
+	noise, readErr := answers.ReadDropped(sum.Dir)
 	findings, err := Findings(prefix, sum, began)
 	return append([]Part{{Result: checks, Files: noise}}, findings...), cmp.Or(readErr, err)
 }
@@ -80,33 +79,33 @@ func isKept(name string) bool {
 func resultOf(name string, sum *campaign.Summary, began time.Time) *verdict.Result {
 	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(name+sum.Stream)))
 	return &verdict.Result{
-		Case: name, Scenario: contract.NoScenario, Mode: caserunner.Strict, Seed: sum.Seed, Started: began, InputDigest: digest, OutputDigest: digest,
+		Case: name, Scenario: contract.NoScenario, Mode: verdict.Strict, Seed: sum.Seed, Started: began, InputDigest: digest, OutputDigest: digest,
 	}
 }
 
 // describe gives the result one step, which has the trace and its violation, unless the breakpoints have caused that.
-func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
+func (p *Part) describe(g *triage.Finding, policy outcome.Policy) {
 	o := g.Outcome()
 	if o == outcome.Breakpoints { // the target has no such failure
 		p.Unreached, p.Cause = o, o.Rule().Reason
 		triage.Conclude(p.Result, policy)
 		return
 	}
-	kind := cmp.Or(map[cause.Kind]verdict.FaultKind{cause.TargetCrash: verdict.FaultCrash, cause.TargetHang: verdict.FaultHang}[g.Kind], verdict.FaultInvariant)
+	kind := cmp.Or(map[cause.Kind]verdict.FaultKind{causekey.TargetCrash: verdict.FaultCrash, causekey.TargetHang: verdict.FaultHang}[g.Kind], verdict.FaultInvariant)
 	step := verdict.Step{
 		Line: 1, Text: "the input of the harness itself", Outcome: o,
 		Oracle: new(verdict.Answer), Target: &verdict.Answer{Fault: &verdict.Fault{Kind: kind, Node: "cluster", Detail: g.Title}},
 	}
-	if g.Kind == cause.Divergence && g.Page.Expected != "" {
+	if g.Kind == causekey.Divergence && g.Page.Expected != "" {
 		step.Want = []string{g.Page.Expected}
 		step.Oracle, step.Target = &verdict.Answer{Lines: step.Want}, &verdict.Answer{Lines: []string{g.Page.Actual}}
 	}
-	switch t, err := trace.Parse(engine.TraceFile, string(p.Files[engine.TraceFile])); {
+	switch t, err := trace.Parse(TraceFile, string(p.Files[TraceFile])); {
 	case g.Replay == "":
 	case err != nil:
 		step.Text = "the steps in " + p.Input
 	case len(t.Steps) > 2*subject.FewSteps:
-		step.Text = fmt.Sprintf("the %d steps in %s", len(t.Steps), engine.TraceFile)
+		step.Text = fmt.Sprintf("the %d steps in %s", len(t.Steps), TraceFile)
 	default:
 		_, text, _ := strings.Cut(string(t.Text()), "\n")
 		step.Text = strings.TrimSpace(strings.Replace(text, "\n\n", "\n", 1))

@@ -7,13 +7,12 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/engine"
-	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	render "github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // A crash that did not return is listed, but heads the summary of a run only if it fails that run. It may have shipped, so CI does not name it.
@@ -21,10 +20,10 @@ func TestSightingInTheSummaryOfARun(t *testing.T) {
 	const title = "signal 11 in rarely"
 	for _, row := range []struct{ failFlaky, public bool }{{}, {failFlaky: true}, {public: true}} {
 		t.Setenv(evidence.ShippedVariable, map[bool]string{true: "omit", false: "show"}[row.public])
-		g := &triage.Group{Kind: cause.TargetCrash, Cause: "target-crash " + title, Title: title, Dir: t.TempDir(), Path: engine.TraceFile}
+		g := &triage.Finding{Kind: causekey.TargetCrash, Cause: "target-crash " + title, Title: title, Dir: t.TempDir(), Path: TraceFile}
 		g.Rule(outcome.Sighted)
 		policy := outcome.Policy{OnlyNew: true, FailFlaky: row.failFlaky}
-		parts, err := Parts("swarm/", &campaign.Summary{Findings: []*triage.Group{g}, Policy: policy, Totals: campaign.Totals{Episodes: 1}}, time.Now())
+		parts, err := Parts("swarm/", &campaign.Summary{Findings: []*triage.Finding{g}, Policy: policy, Totals: campaign.Totals{Episodes: 1}}, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -51,9 +50,9 @@ func TestSightingInTheSummaryOfARun(t *testing.T) {
 func TestOpenFindingIsNoCrashOfTheTarget(t *testing.T) {
 	for _, setting := range []string{"show", "omit"} {
 		t.Setenv(evidence.ShippedVariable, setting)
-		g := &triage.Group{Kind: cause.TargetCrash, Cause: "target-crash unconfirmed in f", Title: "in f", Dir: t.TempDir(), OutOfTime: true}
+		g := &triage.Finding{Kind: causekey.TargetCrash, Cause: "target-crash unconfirmed in f", Title: "in f", Dir: t.TempDir(), OutOfTime: true}
 		policy := outcome.Policy{OnlyNew: true}
-		parts, err := Findings("swarm/", &campaign.Summary{Findings: []*triage.Group{g}, Policy: policy}, time.Now())
+		parts, err := Findings("swarm/", &campaign.Summary{Findings: []*triage.Finding{g}, Policy: policy}, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,10 +73,10 @@ func TestOpenFindingIsNoCrashOfTheTarget(t *testing.T) {
 }
 
 func TestUnconfirmedDifferenceShowsTheTargetsAnswer(t *testing.T) {
-	g := &triage.Group{Kind: cause.Divergence, Cause: "divergence unconfirmed PONG", Dir: t.TempDir()}
+	g := &triage.Finding{Kind: causekey.Divergence, Cause: "divergence unconfirmed PONG", Dir: t.TempDir()}
 	g.Page.Expected, g.Page.Actual = "flags=master", "flags=replica"
 	policy := outcome.Policy{OnlyNew: true}
-	parts, err := Findings("packets/", &campaign.Summary{Findings: []*triage.Group{g}, Policy: policy}, time.Now())
+	parts, err := Findings("packets/", &campaign.Summary{Findings: []*triage.Finding{g}, Policy: policy}, time.Now())
 	if err != nil || parts[0].Verdict != verdict.Unknown {
 		t.Fatalf("%+v, %v", parts, err)
 	}
@@ -96,8 +95,8 @@ func TestUnconfirmedDifferenceShowsTheTargetsAnswer(t *testing.T) {
 }
 
 func TestConfirmedFindingFailsARun(t *testing.T) {
-	g := &triage.Group{Kind: cause.TargetCrash, Cause: "target-crash in f", Dir: t.TempDir(), Confirmed: 6, Times: 6}
-	parts, err := Findings("swarm/", &campaign.Summary{Findings: []*triage.Group{g}, Policy: outcome.Policy{OnlyNew: true}}, time.Now())
+	g := &triage.Finding{Kind: causekey.TargetCrash, Cause: "target-crash in f", Dir: t.TempDir(), Confirmed: 6, Times: 6}
+	parts, err := Findings("swarm/", &campaign.Summary{Findings: []*triage.Finding{g}, Policy: outcome.Policy{OnlyNew: true}}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,10 +107,10 @@ func TestConfirmedFindingFailsARun(t *testing.T) {
 
 func TestNoiseIsNoChangeOfARun(t *testing.T) {
 	for _, ruling := range []outcome.Outcome{outcome.Varies, outcome.Busy, outcome.Waived, outcome.Outlier, outcome.Rare} {
-		g := &triage.Group{Kind: cause.Divergence, Cause: "divergence noise PONG", Title: "PONG differs", Dir: t.TempDir()}
+		g := &triage.Finding{Kind: causekey.Divergence, Cause: "divergence noise PONG", Title: "PONG differs", Dir: t.TempDir()}
 		g.Rule(ruling)
 		policy := outcome.Policy{OnlyNew: true}
-		parts, err := Findings("packets/", &campaign.Summary{Findings: []*triage.Group{g}, Policy: policy}, time.Now())
+		parts, err := Findings("packets/", &campaign.Summary{Findings: []*triage.Finding{g}, Policy: policy}, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}

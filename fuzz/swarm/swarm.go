@@ -1,10 +1,13 @@
-// Package swarm (not meant for import) opens the engine of `slotdiff fuzz swarm`, and turns its findings into the results of a run. An episode
-// runs one trace on a cluster of the target, which is checked against itself. With two builds, their answers are compared too.
+// Package swarm is the engine of `slotdiff fuzz swarm`. An episode runs one trace on a cluster of the target, which is checked against itself. With
+// two builds, their answers are compared too. The packages below it draw traces (draw), run them (drive), read what they have reached (reach) and
+// present them (show).
 //
-// The packages below it draw traces (draw), run them (drive, virtual), read what they have reached (reach), reduce them (engine) and present them
-// (show).
+// A reduction first follows the evidence: the failing step, its client and its keys. It then removes events, nodes, kinds of command,
+// single steps and options. Each command that is left becomes the plainest of its class, such as BLPOP for any that blocks, so that one bug
+// ends in one trace.
 //
-// Invariant: the engine only reports failures and differences; triage decides whether they count.
+// Invariant: the engine only runs, shrinks and describes traces. Triage decides how often, and who is to blame. input.go, finding.go and shrink.go
+// handle failed checks, and comparison.go handles changed answers.
 package swarm
 
 import (
@@ -15,35 +18,17 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
-	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
-	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/engine"
-	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/fuzz/input/trace"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Server describes a build by the commands and directives that it lists.
-type Server = drive.Description
-
-// Directive is a setting of a [Server].
-type Directive = drive.Directive
-
-// Engine runs the episodes.
-type Engine interface {
-	campaign.Engine
-	// Adjust fits the engine and the options of its campaign to each other. flags name the servers in a replay command.
-	Adjust(opts *campaign.Options, flags ...string)
-	// Scope has a line for each kind of input that the servers do not allow, and the names that the change under test favors.
-	Scope() (leftOut, favored []string)
-	// Series returns the episodes of a gate's seed, starting with episode number first.
-	Series(gate context.Context, seed, first uint64) *engine.Series
-}
-
-// Options say what an engine runs.
-type Options struct {
+// OpenOptions say what an engine runs.
+type OpenOptions struct {
 	// Describe asks each server for its commands and directives.
-	Describe func(context.Context, ...oracle.Driver) []*Server
+	Describe func(context.Context, ...oracle.Driver) []*drive.Description
 	// File, if not empty, has the trace that every episode runs.
 	File string
 	// Seeded makes each trace follow from its seed alone. Otherwise it is biased toward coverage that earlier traces have not reached.
@@ -53,8 +38,8 @@ type Options struct {
 }
 
 // Open probes the servers of env. The engine's clusters last until ctx ends or it is closed.
-func Open(ctx context.Context, env campaign.Env, o Options) (_ Engine, err error) {
-	opts := engine.Options{Seeded: o.Seeded, AllowedFields: o.AllowedFields}
+func Open(ctx context.Context, env campaign.Env, o OpenOptions) (_ *Engine, err error) {
+	opts := Options{Seeded: o.Seeded, AllowedFields: o.AllowedFields}
 	if o.File != "" {
 		if opts.Trace, err = trace.Read(o.File); err != nil {
 			return nil, err
@@ -63,7 +48,7 @@ func Open(ctx context.Context, env campaign.Env, o Options) (_ Engine, err error
 			return nil, fmt.Errorf("%s: %w", o.File, err)
 		}
 	}
-	if err := cmp.Or(engine.Unsuited(env.Target), engine.Unsuited(env.Oracle)); err != nil {
+	if err := cmp.Or(Unsuited(env.Target), Unsuited(env.Oracle)); err != nil {
 		return nil, err
 	}
 	drivers := slices.DeleteFunc([]oracle.Driver{env.Target, env.Oracle}, func(d oracle.Driver) bool { return d == nil })
@@ -87,7 +72,7 @@ func Open(ctx context.Context, env campaign.Env, o Options) (_ Engine, err error
 	if env.Oracle != nil {
 		opts.Reference = servers[1]
 	}
-	e, err := engine.New(ctx, env, opts)
+	e, err := New(ctx, env, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +83,7 @@ func Open(ctx context.Context, env campaign.Env, o Options) (_ Engine, err error
 }
 
 // ProbeClock says why the swarm cannot run the target in virtual time, or returns nil.
-func ProbeClock(ctx context.Context, env campaign.Env, o Options) error {
+func ProbeClock(ctx context.Context, env campaign.Env, o OpenOptions) error {
 	// Most servers fail this first part, which does not need the list of their commands.
 	if _, err := (&drive.Server{Driver: env.Target, Server: env.Server, Hook: env.Hook}).Startable(ctx).Probe(ctx); err != nil {
 		return err

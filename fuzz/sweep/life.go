@@ -8,10 +8,10 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/fuzz/cases/caserun"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // The settings in this file make the empty nodes of a case resemble production nodes, with data, users, functions and replicas.
@@ -41,7 +41,7 @@ var shortTimeout = lazyre.New(`cluster-node-timeout[ =]\d{1,4}\b`)
 // awaitsTimeout reports whether a condition that [variant.forget] would remove may depend on the node timeout. The node's state is then still
 // changing, and a race would decide the answer.
 func (v *variant) awaitsTimeout(from int, pattern *lazyre.Regexp) bool {
-	isForgotten := func(st scenario.Step) bool { return runner.HasCondition(&st) && isAbout(&st, pattern) }
+	isForgotten := func(st scenario.Step) bool { return verb.HasCondition(&st) && isAbout(&st, pattern) }
 	return v.mentions(0, shortTimeout) && slices.ContainsFunc(v.steps()[from:], isForgotten)
 }
 
@@ -55,8 +55,8 @@ func (v *variant) addLibrary() bool {
 	if v.mentions(0, limitsClients) {
 		return false
 	}
-	for i, st := range slices.Backward(runner.Read(v.c)) {
-		if op, starts := st.Op.(*runner.StartNode); starts {
+	for i, st := range slices.Backward(verb.Read(v.c)) {
+		if op, starts := st.Op.(*verb.StartNode); starts {
 			v.insert(i+1, caserun.Step("%s/sweep FUNCTION LOAD %q", op.Name, library))
 			if i < v.served {
 				v.served++
@@ -205,12 +205,12 @@ func (v *variant) addComparedReplica() bool {
 		return false
 	}
 	var reads []scenario.Step
-	for _, st := range slices.Backward(runner.Read(v.c)[v.served:]) {
-		if st.Verb.Where != runner.OnNode && st.Verb.Name != "wait" {
+	for _, st := range slices.Backward(verb.Read(v.c)[v.served:]) {
+		if st.Verb.Where != verb.OnNode && st.Verb.Name != "wait" {
 			return false
 		}
 		read := scenario.Step{Actor: extraReplica + "/read", Words: st.Step.Words}
-		repeatable := stableReads()[runner.Describe(v.c, st.Step)] && st.Step.Expect == nil
+		repeatable := stableReads()[verb.Describe(v.c, st.Step)] && st.Step.Expect == nil
 		if repeatable && len(reads) < maxRepeated && !slices.ContainsFunc(reads, func(r scenario.Step) bool { return r.Text() == read.Text() }) {
 			reads = append(reads, read)
 		}

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 func TestNearMissesAndShutdown(t *testing.T) {
@@ -16,7 +16,7 @@ func TestNearMissesAndShutdown(t *testing.T) {
 	v.addShutdown()
 	v.finish(v.c, nil)
 	v.limitWaits()
-	out, err := runner.Validate(v.c)
+	out, err := verb.Validate(v.c)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,11 +7,12 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
-	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/fuzz/cases/caserun"
+	"github.com/slotdiff/slotdiff/harness/answer/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -67,7 +68,7 @@ type variant struct {
 	*rand.Rand
 	c     *scenario.Case
 	node  string
-	start *runner.StartNode
+	start *verb.StartNode
 	keys  []string // one for each slot that the case is about
 	// served is the index of the first step at which the node serves its slots. It is zero if that is not known.
 	served        int
@@ -90,13 +91,13 @@ func newVariant(r *rand.Rand, c *scenario.Case) *variant {
 			v.steps()[i].Expect = st.Expect
 		}
 	}
-	for i, st := range runner.Read(v.c) {
+	for i, st := range verb.Read(v.c) {
 		switch op := st.Op.(type) {
-		case *runner.StartNode:
+		case *verb.StartNode:
 			if v.start == nil {
 				v.node, v.start = op.Name, op
 			}
-		case *runner.Wait, *runner.Agree:
+		case *verb.Wait, *verb.Agree:
 			if v.served == 0 && slices.Contains(st.Step.Expect, caserun.StateOK) {
 				v.served = i + 1
 			}
@@ -186,7 +187,7 @@ func (v *variant) serve() bool {
 		return !v.follows
 	}
 	own, _ := caserun.OwnLine(v.start)
-	hurried := slices.ContainsFunc(v.start.Directives, func(d runner.Directive) bool {
+	hurried := slices.ContainsFunc(v.start.Directives, func(d verb.Directive) bool {
 		ms, _ := strconv.Atoi(d.Value.String())
 		return d.Key == "cluster-node-timeout" && ms < int(caserun.MaxLongWait.Milliseconds())
 	})
@@ -248,10 +249,10 @@ func (v *variant) addBlockedClient() bool {
 
 // addPause pauses writes around a packet or a CLUSTER command, for as long as the steps can go on without writing.
 func (v *variant) addPause() bool {
-	steps := runner.Read(v.c)
+	steps := verb.Read(v.c)
 	var events []int
 	for i := max(v.served, caserun.AfterActors(v.steps())); i < len(steps); i++ {
-		if _, sends := steps[i].Op.(*runner.SendPacket); sends || strings.HasPrefix(runner.Describe(v.c, steps[i].Step), "CLUSTER ") {
+		if _, sends := steps[i].Op.(*verb.SendPacket); sends || strings.HasPrefix(verb.Describe(v.c, steps[i].Step), "CLUSTER ") {
 			events = append(events, i)
 		}
 	}
@@ -275,8 +276,8 @@ func (v *variant) addPause() bool {
 var notPaused = lazyre.New(`^(wait |hold )?(CLUSTER|INFO|PING|DBSIZE|ROLE|GET|CONFIG|snapshot)\b`)
 
 // goesOnInPause reports whether a step completes while writes are paused.
-func (v *variant) goesOnInPause(st *runner.Reading) bool {
-	return st.Verb.Where == runner.OnPuppet || notPaused.MatchString(runner.Describe(v.c, st.Step))
+func (v *variant) goesOnInPause(st *verb.Reading) bool {
+	return st.Verb.Where == verb.OnPuppet || notPaused.MatchString(verb.Describe(v.c, st.Step))
 }
 
 func (v *variant) addReplica() bool { return v.startReplica() }

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
+	"github.com/slotdiff/slotdiff/fuzz/cases/caserun"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
 // Matrix holds the sheets that are generated from the command and directive tables of two builds.

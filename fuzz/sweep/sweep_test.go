@@ -10,14 +10,15 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/sweep"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
 
 // firstEpisode runs the first episode of a sweep over one case, and returns what it found and the settings that it left out.
@@ -59,7 +60,7 @@ func TestSweepFindsWhatNeedsTwoSettings(t *testing.T) {
 		t.Errorf("%d candidates; left out %q", len(found), refused)
 	}
 	for _, c := range found {
-		if c.Kind != triage.TargetCrash || !strings.Contains(c.Case.Comments[0], "cluster-slot-stats-enabled=yes, appendonly=yes") {
+		if c.Kind != causekey.TargetCrash || !strings.Contains(c.Case.Comments[0], "cluster-slot-stats-enabled=yes, appendonly=yes") {
 			t.Errorf("%s in %q", c.Key, c.Case.Comments)
 		}
 	}

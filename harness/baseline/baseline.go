@@ -1,10 +1,12 @@
-// Package baseline (not meant for import) applies the built-in lists and the user's baselines to a run, and adds new differences to the user's
-// file. The file format is in package known.
+// Package baseline reads, applies and updates lists of accepted differences: a user's baselines, and the built-in lists for versions of Redis and
+// Valkey. All have one format, in which an entry is the key of a cause (package cause). [Differences] is one file, [Set] has the files of a run, and
+// [Baseline] applies them to its steps.
+//
+// No entry accepts a crash or a hang of the server under test.
 package baseline
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,41 +18,40 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/harness/witness"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/internal/textfile"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // Baseline holds the lists of one run, and the new differences that it has seen.
 type Baseline struct {
-	lists   []*known.Differences
-	own     []*known.Differences // the user's files
-	builtIn []*known.Differences // for other servers, whether in use or not
-	ofNode  *known.Differences   // what the bundled node lacks
-	ofBugs  *known.Differences   // where the bundled node lacks a bug of Redis; nil unless that is the target
-	file    string               // receives new entries; empty unless the run updates a baseline
-	once    string               // see [Baseline.MadeAgainst]
-	noBase  bool                 // the run has no commit to spend entries by
-	offers  bool                 // see [Baseline.Offer]
-	pruned  bool                 // what is fixed has been removed from the user's files
-	unheld  bool                 // see [Baseline.SendKnownBugs]
-	*known.Set
+	lists   []*Differences
+	own     []*Differences // the user's files
+	builtIn []*Differences // for other servers, whether in use or not
+	ofNode  *Differences   // what the bundled node lacks
+	ofBugs  *Differences   // where the bundled node lacks a bug of Redis; nil unless that is the target
+	file    string         // receives new entries; empty unless the run updates a baseline
+	once    string         // see [Baseline.MadeAgainst]
+	noBase  bool           // the run has no commit to spend entries by
+	offers  bool           // see [Baseline.Offer]
+	pruned  bool           // what is fixed has been removed from the user's files
+	unheld  bool           // see [Baseline.SendKnownBugs]
+	*Set
 
 	recorded          witness.References // of the built-in lists in use
 	target, reference oracle.Identity
 	// referenceKind is another build after [Baseline.OnlyNew]. A baseline treats all other kinds alike.
 	referenceKind refkind.Kind
 
-	mu      sync.Mutex         // guards what follows
-	added   []known.Difference // the findings of a fuzz campaign
-	offered []known.Difference // the changes of the swarm that no update has taken
-	saved   int                // how many of them are in the file
+	mu      sync.Mutex   // guards what follows
+	added   []Difference // the findings of a fuzz campaign
+	offered []Difference // the changes of the swarm that no update has taken
+	saved   int          // how many of them are in the file
 }
 
 // Load reads the files and built-in lists that --baseline names. With update, [Baseline.Write] adds to the last file.
@@ -62,9 +63,9 @@ func Load(names []string, update bool) (*Baseline, error) {
 	}
 	b.builtIn = builtIn
 	for _, from := range names {
-		text, err := textfile.ReadAtMost(from, known.MaxSize)
+		text, err := textfile.ReadAtMost(from, MaxSize)
 		missing := errors.Is(err, fs.ErrNotExist)
-		if i := slices.IndexFunc(builtIn, func(d *known.Differences) bool { return d.Name() == from }); missing && i >= 0 {
+		if i := slices.IndexFunc(builtIn, func(d *Differences) bool { return d.Name() == from }); missing && i >= 0 {
 			b.lists = append(b.lists, builtIn[i])
 			if err := b.openRecorded(builtIn[i]); err != nil {
 				return nil, fmt.Errorf("--baseline: %w", err)
@@ -85,7 +86,7 @@ func Load(names []string, update bool) (*Baseline, error) {
 		if err != nil {
 			return nil, fmt.Errorf("--baseline: %w", err)
 		}
-		list, err := known.Read(filepath.ToSlash(from), text)
+		list, err := Read(filepath.ToSlash(from), text)
 		if err != nil {
 			return nil, fmt.Errorf("--baseline: %w", err)
 		}
@@ -111,7 +112,7 @@ func (b *Baseline) Bind(id oracle.Identity, mode string) {
 		b.ofBugs = differencesOfNode(b.reference)
 		b.lists = append(b.lists, b.ofBugs)
 	}
-	b.Set = known.NewSet(b.lists, id.Product, id.Version, mode, time.Now())
+	b.Set = NewSet(b.lists, id.Product, id.Version, mode, time.Now())
 	if b.file != "" {
 		b.Pin()
 	}
@@ -119,11 +120,6 @@ func (b *Baseline) Bind(id oracle.Identity, mode string) {
 		b.OnceRedis(id.RedisVersion)
 	}
 }
-
-// Hold is the former name of [Baseline.Bind].
-//
-// Deprecated: Use [Baseline.Bind].
-func (b *Baseline) Hold(id oracle.Identity, mode string) { b.Bind(id, mode) }
 
 // OtherServers returns a warning for each selected built-in list that is for another server than the target.
 func (b *Baseline) OtherServers(id oracle.Identity) (out []string) {
@@ -142,7 +138,7 @@ func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.S
 	b.acceptRecorded(c, res, step, found)
 	b.nameBugs(c, step, found)
 	for i, v := range found {
-		if kind := cause.Kind(v.Kind); kind == cause.Divergence || kind == cause.Invariant {
+		if kind := cause.Kind(v.Kind); kind == causekey.Divergence || kind == cause.Invariant {
 			found[i] = b.AcceptCause(c, v)
 		}
 		if v := &found[i]; b.referenceKind == refkind.OtherBuild && v.Outcome == outcome.FixedAnswer {
@@ -157,7 +153,7 @@ func (b *Baseline) ListsAll(c *scenario.Case, res *verdict.Result, step *verdict
 	found := cause.Parts(c, res, step)
 	return len(found) > 0 && !slices.ContainsFunc(found, func(v verdict.Cause) bool {
 		v.Key = cause.Stable(v.Key)
-		reason, _ := b.AcceptHit(known.HitOf(v, c.Name()))
+		reason, _ := b.AcceptHit(HitOf(v, c.Name()))
 		return reason == ""
 	})
 }
@@ -165,18 +161,11 @@ func (b *Baseline) ListsAll(c *scenario.Case, res *verdict.Result, step *verdict
 // OnlyNew says that the sides are two builds. The fix of a known bug then needs no entry.
 func (b *Baseline) OnlyNew() { b.referenceKind = refkind.OtherBuild }
 
-// Confirm does nothing, and returns "".
-//
-// Deprecated: [runner.RunAll] confirms new differences.
-func (b *Baseline) Confirm(context.Context, []*scenario.Case, runner.Config, int) (note string) {
-	return ""
-}
-
 // AcceptCause returns a cause of a case with the reason why it is accepted, if it is. A run that updates a baseline accepts what is new.
 func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause {
 	v.Key = cause.Stable(v.Key)
 	recorded := v
-	v.Known, v.Ends = b.AcceptHit(known.HitOf(v, c.Name()))
+	v.Known, v.Ends = b.AcceptHit(HitOf(v, c.Name()))
 	v.Known, v.Ends = cmp.Or(v.Known, recorded.Known), v.Ends || recorded.Ends
 	if v.Known != "" {
 		v.Outcome = ""
@@ -236,7 +225,7 @@ func (b *Baseline) Notes(fullRun bool) (out []string) {
 				"to narrow one, delete it and run --update-baseline",
 				d.File, count(len(wide), "wide entry accepts", "wide entries accept"), lines))
 		}
-		if b.noBase && slices.ContainsFunc(d.Entries, func(e known.Difference) bool { return e.Once != "" }) {
+		if b.noBase && slices.ContainsFunc(d.Entries, func(e Difference) bool { return e.Once != "" }) {
 			out = append(out, d.File+": once= entries stay in force; to spend them, name the reference's commit with --new --base REV")
 		}
 		if n := d.Unreviewed(); n > 0 && b.file == "" {

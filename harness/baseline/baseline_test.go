@@ -8,11 +8,9 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -24,7 +22,7 @@ func load(t *testing.T, update bool, names ...string) *Baseline {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.Bind(ours, runner.Strict)
+	b.Bind(ours, verdict.Strict)
 	return b
 }
 
@@ -57,7 +55,7 @@ func TestUpdateAcceptsOnlyWhatWasSeen(t *testing.T) {
 			t.Errorf("an update does not accept %v", h)
 		}
 		sum.Cases = append(sum.Cases, evidence.CaseEntry{
-			Case: h.name, Mode: runner.Strict, Differences: []evidence.Difference{{Cause: h.key, Step: h.step, Value: h.value, New: true}},
+			Case: h.name, Mode: verdict.Strict, Differences: []evidence.Difference{{Cause: h.key, Step: h.step, Value: h.value, New: true}},
 		})
 	}
 	if notes, err := b.Write(sum); err != nil || len(notes) != 1 || !strings.HasPrefix(notes[0], "2 new entries in ") {
@@ -82,7 +80,7 @@ func TestSnapshotEntries(t *testing.T) {
 	const key = "divergence snapshot: address"
 	name := file(t, "")
 	_, err := load(t, true, name).Write(&evidence.Summary{Causes: []evidence.CauseEntry{{Cause: key}}, Cases: []evidence.CaseEntry{{
-		Case: "x/a", Mode: runner.Strict, Differences: []evidence.Difference{{Cause: key, Step: "aaaaaa", Value: "11111111", New: true}},
+		Case: "x/a", Mode: verdict.Strict, Differences: []evidence.Difference{{Cause: key, Step: "aaaaaa", Value: "11111111", New: true}},
 	}}})
 	if err != nil {
 		t.Fatal(err)
@@ -99,7 +97,7 @@ func TestSnapshotEntries(t *testing.T) {
 
 // The format line decides nothing: an entry accepts the same with any number or none, and no check is turned off.
 func TestEveryFormatIsReadAlike(t *testing.T) {
-	for format := range known.Format + 1 {
+	for format := range Format + 1 {
 		text := fmt.Sprintf("ok | %s | kept\n", wrongSlot)
 		if format > 0 {
 			text += fmt.Sprintf("format %d\n", format)
@@ -134,7 +132,7 @@ func TestCrashIsOnlyOfferedAsSkip(t *testing.T) {
 func TestStaleEntriesNeedAFullRun(t *testing.T) {
 	b := load(t, false, file(t, "ok | "+wrongSlot+" | used\nok | "+wrongType+" | fixed\n"))
 	b.Account(&evidence.Summary{Cases: []evidence.CaseEntry{
-		{Case: "x/a", Mode: runner.Strict, Verdict: verdict.Known, Causes: []string{wrongSlot}},
+		{Case: "x/a", Mode: verdict.Strict, Verdict: verdict.Known, Causes: []string{wrongSlot}},
 	}})
 	if part, full := b.StaleCount(false), b.StaleCount(true); part != 0 || full != 1 || !strings.Contains(b.Notes(true)[1], ":2: "+wrongType) {
 		t.Errorf("%d stale after some cases, %d after all: %q", part, full, b.Notes(true))
@@ -181,7 +179,7 @@ func TestEntryOfSeveralCauses(t *testing.T) {
 	notes, err := load(t, true, name).Write(&evidence.Summary{
 		Live: true, Oracle: &ours, Target: &ours, Causes: []evidence.CauseEntry{{Cause: wrongType, Kind: "divergence"}, {Cause: refused}},
 		Cases: []evidence.CaseEntry{{
-			Case: "x/a", Mode: runner.Strict,
+			Case: "x/a", Mode: verdict.Strict,
 			Phases: []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a SET k v NX"}, {Line: 2, Text: "a GET k"}}}},
 			Differences: []evidence.Difference{
 				{Cause: refused, Title: "the write", Line: 1, Subject: "SET", Want: "+OK", Step: "aaaaaa", Value: "11111111", New: true},
@@ -212,7 +210,7 @@ func TestEntryNamesItsOptions(t *testing.T) {
 	name := file(t, "")
 	_, err := load(t, true, name).Write(&evidence.Summary{
 		Causes: []evidence.CauseEntry{{Cause: wrongType}},
-		Cases:  []evidence.CaseEntry{{Case: "x/a", Mode: runner.Strict, Differences: []evidence.Difference{d}}},
+		Cases:  []evidence.CaseEntry{{Case: "x/a", Mode: verdict.Strict, Differences: []evidence.Difference{d}}},
 	})
 	if text := string(setuptest.Read(t, name)); err != nil || !strings.Contains(text, "differ: IFEQ IFNE") {
 		t.Errorf("%v:\n%s", err, text)

@@ -5,15 +5,15 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/runner/compare"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/harness/witness"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -70,17 +70,17 @@ func (b *Baseline) remarkOn(bug *bugs.Bug, c *scenario.Case, step *verdict.Step)
 	if b.referenceKind == refkind.OtherBuild { // the answer says whether one of two builds has the bug, and only in a step that the table names
 		has = ""
 		for _, r := range all.WithRedis(c) {
-			if lines, ok := r.Answer(number, expected); ok && slices.Contains(steps, number) && runner.SameDespiteDialect(lines, step.Want) {
+			if lines, ok := r.Answer(number, expected); ok && slices.Contains(steps, number) && compare.SameDespiteDialect(lines, step.Want) {
 				has = cmp.Or(has, bug.ReleaseOf(r.Server))
 			}
 		}
 	}
 	for _, r := range all.WithRedis(c) {
 		lines, ok := r.Answer(number, expected)
-		if !ok || !runner.SameDespiteDialect(lines, step.Target.Lines) {
+		if !ok || !compare.SameDespiteDialect(lines, step.Target.Lines) {
 			continue
 		}
-		wasFixed := !runner.SameDespiteDialect(lines, step.Want)
+		wasFixed := !compare.SameDespiteDialect(lines, step.Want)
 		if has != "" && bug.FixedIn(r.Server) && wasFixed {
 			return fmt.Sprintf("%s has bug %s here", has.Title(), bug.Name), "; the baseline line \"ok | fixes=all | REASON\" accepts the fix", true
 		}

@@ -3,13 +3,11 @@ package baseline
 import (
 	"slices"
 
-	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -29,25 +27,25 @@ func (b *Baseline) BindForFuzzing(id oracle.Identity) {
 	if holds := holdsFor(b.reference); !againstRedis && !b.unheld && len(holds.Holds) > 0 {
 		b.lists = append(b.lists, holds)
 	}
-	b.Bind(id, runner.Strict)
+	b.Bind(id, verdict.Strict)
 }
 
 // SendKnownBugs keeps [Baseline.BindForFuzzing] from holding back the packets that break the reference's series.
 func (b *Baseline) SendKnownBugs() { b.unheld = true }
 
 // holdsFor returns a list that holds back the packets which are known to break a reference.
-func holdsFor(reference oracle.Identity) *known.Differences {
-	list := &known.Differences{File: bugs.File}
+func holdsFor(reference oracle.Identity) *Differences {
+	list := &Differences{File: bugs.File}
 	for _, bug := range bugs.Of(reference) {
 		if bug.Packet != "" {
-			list.Holds = append(list.Holds, known.Hold{Line: bug.Line, When: bug.Packet, Reason: bug.ReleaseOf(reference).Title() + " has bug " + bug.Name})
+			list.Holds = append(list.Holds, Hold{Line: bug.Line, When: bug.Packet, Reason: bug.ReleaseOf(reference).Title() + " has bug " + bug.Name})
 		}
 	}
 	return list
 }
 
 // Lists returns the lists in use. Each covers any server, because a fork may name the list of the product that it was made from.
-func (b *Baseline) Lists() (out []*known.Differences) {
+func (b *Baseline) Lists() (out []*Differences) {
 	for _, d := range b.lists {
 		list := *d
 		list.Product, list.Version = "", ""
@@ -58,7 +56,7 @@ func (b *Baseline) Lists() (out []*known.Differences) {
 
 // Listed returns the reason why the files accept a cause that a fuzzer found, or "". [Baseline.AddFinding] does not change the answer.
 func (b *Baseline) Listed(v verdict.Cause) string {
-	reason, _ := b.AcceptHit(known.HitOf(v, known.Fuzzing))
+	reason, _ := b.AcceptHit(HitOf(v, Fuzzing))
 	return reason
 }
 
@@ -80,8 +78,8 @@ func (b *Baseline) AddFinding(v verdict.Cause) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.addedReason(v.Key) == "" {
-		e := known.Difference{Cause: v.Key, Case: known.Fuzzing, Reason: v.Title}
-		if known.OfServer(v.Key) {
+		e := Difference{Cause: v.Key, Case: Fuzzing, Reason: v.Title}
+		if OfServer(v.Key) {
 			e.Case = ""
 		}
 		b.added = append(b.added, e)
@@ -99,14 +97,14 @@ func (b *Baseline) AddChange(keys []string, title string) (reason string) {
 		list, reason = &b.added, b.newReason()
 	}
 	for _, key := range keys {
-		*list = append(*list, known.Difference{Cause: key, Case: known.Fuzzing, Reason: safetext.Ellipsis(title, maxReason), Once: b.once})
+		*list = append(*list, Difference{Cause: key, Case: Fuzzing, Reason: safetext.Ellipsis(title, maxReason), Once: b.once})
 	}
 	return reason
 }
 
 // addedReason requires b.mu.
 func (b *Baseline) addedReason(key string) string {
-	if slices.ContainsFunc(b.added, func(e known.Difference) bool { return e.Cause == key }) {
+	if slices.ContainsFunc(b.added, func(e Difference) bool { return e.Cause == key }) {
 		return b.newReason()
 	}
 	return ""
@@ -120,9 +118,9 @@ func (b *Baseline) WriteFindings() (note string, err error) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	var sections []known.Section
+	var sections []Section
 	for _, e := range b.added[b.saved:] {
-		sections = append(sections, known.Section{Severity: causekey.SeverityOf(e.Cause), Entries: []known.Difference{e}})
+		sections = append(sections, Section{Severity: causekey.SeverityOf(e.Cause), Entries: []Difference{e}})
 	}
 	b.saved = len(b.added)
 	return b.write(sections, len(sections))

@@ -6,20 +6,14 @@ import (
 	"path"
 
 	"github.com/slotdiff/slotdiff/fixtures"
-	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // Dir is the directory of the built-in lists in a checkout.
 const Dir = "fixtures/versions"
 
-// Brought is the former name of [BuiltIn].
-//
-// Deprecated: Use [BuiltIn].
-func Brought() ([]*known.Differences, error) { return BuiltIn() }
-
 // BuiltIn returns the built-in lists. In a checkout it reads them from disk, so that an edit needs no new build.
-func BuiltIn() ([]*known.Differences, error) {
+func BuiltIn() ([]*Differences, error) {
 	dir, prefix := os.DirFS(path.Dir(Dir)), Dir+"/"
 	if !fileutil.InCheckout() {
 		dir, prefix = fixtures.Versions, ""
@@ -28,13 +22,13 @@ func BuiltIn() ([]*known.Differences, error) {
 	if err != nil {
 		return nil, err
 	}
-	var out []*known.Differences
+	var out []*Differences
 	for _, name := range names {
 		text, err := fs.ReadFile(dir, name)
 		if err != nil {
 			return nil, err
 		}
-		d, err := known.ParseDifferences(prefix+path.Base(name), text)
+		d, err := ParseDifferences(prefix+path.Base(name), text)
 		if err != nil {
 			return nil, err
 		}

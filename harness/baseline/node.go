@@ -6,9 +6,8 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fixtures"
-	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/bugs"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -18,8 +17,8 @@ import (
 const bundledProduct = "slotnode"
 
 // lacksOfNode returns the list of what the bundled node lacks.
-func lacksOfNode() (*known.Differences, error) {
-	list, err := known.Read("fixtures/divergences.txt", fixtures.Divergences)
+func lacksOfNode() (*Differences, error) {
+	list, err := Read("fixtures/divergences.txt", fixtures.Divergences)
 	if err != nil {
 		return nil, err
 	}
@@ -33,8 +32,8 @@ func lacksOfNode() (*known.Differences, error) {
 
 // differencesOfNode returns the list of differences that the table of bugs declares for the bundled node, where the node does not copy a bug of
 // Redis. It leaves out the bugs that the reference is known not to have.
-func differencesOfNode(reference oracle.Identity) *known.Differences {
-	list := &known.Differences{File: bugs.File}
+func differencesOfNode(reference oracle.Identity) *Differences {
+	list := &Differences{File: bugs.File}
 	if reference.Product == bundledProduct {
 		return list
 	}
@@ -42,7 +41,7 @@ func differencesOfNode(reference oracle.Identity) *known.Differences {
 		if len(bug.Differs) == 0 || bug.FixedIn(reference) {
 			continue
 		}
-		row, err := known.Read(bugs.File, entriesOf(bug))
+		row, err := Read(bugs.File, entriesOf(bug))
 		if err != nil {
 			panic(fmt.Errorf("bug %s: %w", bug.Name, err)) // the table is embedded, and a test reads it
 		}

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -41,7 +40,7 @@ func TestRowAcceptsOnlyItsCauseInItsPlaces(t *testing.T) {
 		}
 		b.Against(oracle.ParseShort(tc.reference))
 		b.BindForFuzzing(oracle.ParseShort(tc.target))
-		reason, _ := b.AcceptHit(known.Hit{Cause: tc.cause, Case: known.Fuzzing, Input: tc.input})
+		reason, _ := b.AcceptHit(Hit{Cause: tc.cause, Case: Fuzzing, Input: tc.input})
 		if strings.Contains(reason, "failed-bitfield-is-not-replicated") != tc.accepted {
 			t.Errorf("%+v: the reason is %q", tc, reason)
 		}

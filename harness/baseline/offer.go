@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/known"
 )
 
 // This file accepts an intended change once: a CI job offers the entries, and they are spent when the reference has them.
@@ -20,7 +19,7 @@ func (b *Baseline) MadeAgainst(commit string, read func(file string) []byte) {
 	}
 	b.once = fmt.Sprintf("%.12s", commit)
 	for _, d := range b.own {
-		if then, _ := known.Read(d.File, read(d.File)); then != nil { // what can be read of it counts
+		if then, _ := Read(d.File, read(d.File)); then != nil { // what can be read of it counts
 			d.Spend(then)
 		}
 	}

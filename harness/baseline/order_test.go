@@ -4,8 +4,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 func TestARandomOrderIsAcceptedInEveryCase(t *testing.T) {
@@ -15,13 +14,13 @@ func TestARandomOrderIsAcceptedInEveryCase(t *testing.T) {
 		d := evidence.Difference{Cause: key, Title: "HKEYS", Step: "aaaaaa", Value: "bbbbbbbb", New: true, Reordered: true, Varies: varies}
 		_, err := load(t, true, name).Write(&evidence.Summary{
 			Causes: []evidence.CauseEntry{{Cause: key, Case: "data/one"}},
-			Cases:  []evidence.CaseEntry{{Case: "data/one", Mode: runner.Strict, Causes: []string{key}, Differences: []evidence.Difference{d}}},
+			Cases:  []evidence.CaseEntry{{Case: "data/one", Mode: verdict.Strict, Causes: []string{key}, Differences: []evidence.Difference{d}}},
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, reordered := range []bool{false, true} {
-			reason, _ := load(t, false, name).AcceptHit(known.Hit{Cause: key, Case: "data/other", Reordered: reordered})
+			reason, _ := load(t, false, name).AcceptHit(Hit{Cause: key, Case: "data/other", Reordered: reordered})
 			if (reason != "") != (varies && reordered) {
 				t.Errorf("varies: %t, reordered: %t, accepted: %q", varies, reordered, reason)
 			}

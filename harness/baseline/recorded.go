@@ -4,13 +4,12 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/harness/witness"
-	"github.com/slotdiff/slotdiff/internal/harness/panel"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/witness/panel"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -18,7 +17,7 @@ import (
 // features, mixed clusters, and what the fuzzers find.
 
 // openRecorded adds the recorded answers of the server that a built-in list is about.
-func (b *Baseline) openRecorded(list *known.Differences) error {
+func (b *Baseline) openRecorded(list *Differences) error {
 	if !slices.Contains(witness.BuiltIn(), list.Name()) {
 		return nil // the cases themselves hold its answers
 	}
@@ -33,7 +32,7 @@ func (b *Baseline) AllowsUnrecorded() bool {
 	if b == nil || b.referenceKind == refkind.OtherBuild {
 		return false
 	}
-	return slices.ContainsFunc(b.lists, func(d *known.Differences) bool {
+	return slices.ContainsFunc(b.lists, func(d *Differences) bool {
 		return slices.Contains(b.builtIn, d) && !d.Covers(b.reference.Product, b.reference.Version)
 	})
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/harness/baseline"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -26,7 +25,7 @@ func bound(t *testing.T, target, own string, names ...string) *baseline.Baseline
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.Bind(oracle.ParseShort(target), runner.Strict)
+	b.Bind(oracle.ParseShort(target), verdict.Strict)
 	return b
 }
 

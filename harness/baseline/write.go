@@ -9,13 +9,12 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // baselineHead begins a file that does not exist yet.
@@ -38,17 +37,17 @@ func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 	}
 	written := map[string]bool{}
 	faults := b.faulty(sum)
-	sections, fresh := []known.Section{{Severity: causekey.Crash, Entries: slices.Concat(faults, b.skips(unstable(sum)))}}, 0
+	sections, fresh := []Section{{Severity: causekey.Crash, Entries: slices.Concat(faults, b.skips(unstable(sum)))}}, 0
 	shuffled := randomOrders(sum)
 	if shuffled != nil {
-		e := known.Difference{Cause: causekey.AnyOrder, Reason: "members come in a random order, as in " + describe(shuffled[0]), Once: b.once}
-		sections, fresh = append(sections, known.Section{Severity: causekey.Wording, Entries: []known.Difference{e}}), 1
+		e := Difference{Cause: causekey.AnyOrder, Reason: "members come in a random order, as in " + describe(shuffled[0]), Once: b.once}
+		sections, fresh = append(sections, Section{Severity: causekey.Wording, Entries: []Difference{e}}), 1
 	}
 	for _, key := range shuffled.Keys() {
 		written[key] = true
 	}
 	for _, entry := range sum.Entries(func(h evidence.Hit) bool { return h.New && (shuffled == nil || !h.Reordered) }) {
-		s := known.Section{Severity: causekey.SeverityOf(entry[0].Cause), Entries: b.entries(entry)}
+		s := Section{Severity: causekey.SeverityOf(entry[0].Cause), Entries: b.entries(entry)}
 		sections, fresh = append(sections, s), fresh+len(s.Entries)
 		for _, key := range entry.Keys() {
 			written[key] = true
@@ -101,7 +100,7 @@ func (b *Baseline) verify(sum *evidence.Summary) error {
 	if err != nil {
 		return err
 	}
-	next.Bind(b.target, runner.Strict)
+	next.Bind(b.target, verdict.Strict)
 	for _, entry := range sum.Entries(func(h evidence.Hit) bool { return h.New }) {
 		for _, h := range entry {
 			if h.In.Mode != next.Mode() {
@@ -109,7 +108,7 @@ func (b *Baseline) verify(sum *evidence.Summary) error {
 			}
 			if reason, _ := next.AcceptHit(hitOf(h.In, h.Difference)); reason == "" {
 				return fmt.Errorf("--update-baseline: %s still does not accept %s; leave the case out with the line: skip | %s | REASON",
-					b.file, describe(h), known.Pattern(known.NameIn(b.file, h.In.Case)))
+					b.file, describe(h), Pattern(NameIn(b.file, h.In.Case)))
 			}
 		}
 	}
@@ -127,9 +126,9 @@ func varying(sum *evidence.Summary) (names []string) {
 }
 
 // skips offers to skip the cases that [unstable] names.
-func (b *Baseline) skips(names []string) (out []known.Difference) {
+func (b *Baseline) skips(names []string) (out []Difference) {
 	for _, name := range names {
-		out = append(out, known.Difference{Skips: true, Offered: true, Case: known.Pattern(known.NameIn(b.file, name)), Reason: "the target's answer varies"})
+		out = append(out, Difference{Skips: true, Offered: true, Case: Pattern(NameIn(b.file, name)), Reason: "the target's answer varies"})
 	}
 	return out
 }
@@ -159,8 +158,8 @@ func (b *Baseline) Unlisted(sum *evidence.Summary) {
 	}
 }
 
-func hitOf(c *evidence.CaseEntry, d evidence.Difference) known.Hit {
-	return known.Hit{
+func hitOf(c *evidence.CaseEntry, d evidence.Difference) Hit {
+	return Hit{
 		Cause: d.Cause, Case: c.Case, General: d.General, Exact: d.Exact, Follows: d.Follows, Step: d.Step, Value: d.Value, Parts: d.Parts,
 		Reordered: d.Reordered,
 	}
@@ -184,32 +183,32 @@ func causeOf(keys []string) string {
 
 // entries returns the lines of an entry: one, and a second for what only hardened mode shows. A counter, and an invariant that is
 // always broken, get a line without cases, because the next run may show them in another.
-func (b *Baseline) entries(hits evidence.Hits) []known.Difference {
+func (b *Baseline) entries(hits evidence.Hits) []Difference {
 	var others evidence.Hits
-	var anywhere []known.Difference
+	var anywhere []Difference
 	for _, h := range hits {
 		if h.Subject != causekey.Counter && h.Subject != causekey.AlwaysBroken {
 			others = append(others, h)
-		} else if !slices.ContainsFunc(anywhere, func(e known.Difference) bool { return e.Cause == h.Cause }) {
-			anywhere = append(anywhere, known.Difference{Cause: h.Cause, Reason: describe(h), Once: b.once})
+		} else if !slices.ContainsFunc(anywhere, func(e Difference) bool { return e.Cause == h.Cause }) {
+			anywhere = append(anywhere, Difference{Cause: h.Cause, Reason: describe(h), Once: b.once})
 		}
 	}
 	return append(b.listedEntries(others), anywhere...)
 }
 
-func (b *Baseline) listedEntries(hits evidence.Hits) (out []known.Difference) {
-	for _, mode := range []string{runner.Strict, runner.Hardened} {
+func (b *Baseline) listedEntries(hits evidence.Hits) (out []Difference) {
+	for _, mode := range []string{verdict.Strict, verdict.Hardened} {
 		own := slices.DeleteFunc(slices.Clone(hits), func(h evidence.Hit) bool {
-			return h.In.Mode != mode || mode == runner.Hardened && slices.ContainsFunc(hits, func(s evidence.Hit) bool {
-				return s.In.Mode == runner.Strict && s.In.Case == h.In.Case && s.Step == h.Step && exact(s) == exact(h) && (s.Varies || value(s) == value(h))
+			return h.In.Mode != mode || mode == verdict.Hardened && slices.ContainsFunc(hits, func(s evidence.Hit) bool {
+				return s.In.Mode == verdict.Strict && s.In.Case == h.In.Case && s.Step == h.Step && exact(s) == exact(h) && (s.Varies || value(s) == value(h))
 			})
 		})
 		if len(own) == 0 {
 			continue
 		}
-		e := known.Difference{Cause: causeOf(hits.Keys()), Reason: describe(own[0]), Once: b.once}
-		if known.OfServer(e.Cause) {
-			return []known.Difference{e}
+		e := Difference{Cause: causeOf(hits.Keys()), Reason: describe(own[0]), Once: b.once}
+		if OfServer(e.Cause) {
+			return []Difference{e}
 		}
 		if options := own.Options(); options != nil {
 			e.Also = "options in the calls that differ: " + strings.Join(options, " ") + "\n"
@@ -219,7 +218,7 @@ func (b *Baseline) listedEntries(hits evidence.Hits) (out []known.Difference) {
 				e.Also += describe(h) + "\n"
 			}
 		}
-		if mode == runner.Hardened {
+		if mode == verdict.Hardened {
 			e.Mode = mode
 		}
 		e.Listing = b.listing(e.Cause, own)
@@ -242,14 +241,14 @@ func value(h evidence.Hit) string {
 	return h.Value
 }
 
-func (b *Baseline) listing(cause string, hits evidence.Hits) *known.Listing {
+func (b *Baseline) listing(cause string, hits evidence.Hits) *Listing {
 	slices.SortFunc(hits, func(a, b evidence.Hit) int {
 		return cmp.Or(cmp.Compare(a.In.Case, b.In.Case), a.Line-b.Line, cmp.Compare(a.Step, b.Step), cmp.Compare(exact(a), exact(b)))
 	})
-	var cases []known.Listed
+	var cases []Listed
 	for i, h := range hits {
 		if i == 0 || hits[i-1].In.Case != h.In.Case {
-			cases = append(cases, known.Listed{Case: known.NameIn(b.lastFile(), h.In.Case)})
+			cases = append(cases, Listed{Case: NameIn(b.lastFile(), h.In.Case)})
 		}
 		hit, last := hitOf(h.In, h.Difference), &cases[len(cases)-1]
 		for _, step := range hit.Steps(cause, h.Varies) {
@@ -258,15 +257,15 @@ func (b *Baseline) listing(cause string, hits evidence.Hits) *known.Listing {
 			}
 		}
 	}
-	return &known.Listing{Cases: cases}
+	return &Listing{Cases: cases}
 }
 
 // write adds entries to the user's file, or creates it. fresh is how many of them are new causes.
-func (b *Baseline) write(sections []known.Section, fresh int) (note string, err error) {
+func (b *Baseline) write(sections []Section, fresh int) (note string, err error) {
 	// A missing file is created even if nothing is new, because later runs name it.
 	_, missing := os.Stat(b.file)
-	if missing != nil || slices.ContainsFunc(sections, func(s known.Section) bool { return len(s.Entries) > 0 }) {
-		if err := known.Add(b.file, baselineHead, sections, time.Now()); err != nil {
+	if missing != nil || slices.ContainsFunc(sections, func(s Section) bool { return len(s.Entries) > 0 }) {
+		if err := Add(b.file, baselineHead, sections, time.Now()); err != nil {
 			return "", fmt.Errorf("--update-baseline: %w", err)
 		}
 	}
@@ -278,7 +277,7 @@ func (b *Baseline) write(sections []known.Section, fresh int) (note string, err 
 }
 
 // faulty offers to skip the cases in which the target crashed or hung.
-func (b *Baseline) faulty(sum *evidence.Summary) (out []known.Difference) {
+func (b *Baseline) faulty(sum *evidence.Summary) (out []Difference) {
 	titles, seen := map[string]string{}, map[string]bool{}
 	for i := range sum.Causes {
 		if e := &sum.Causes[i]; e.Rank() == evidence.Fatal {
@@ -289,7 +288,7 @@ func (b *Baseline) faulty(sum *evidence.Summary) (out []known.Difference) {
 		c := &sum.Cases[i]
 		for _, key := range c.Causes {
 			if title := titles[key]; title != "" && !seen[c.Case] { // a case may run in two modes
-				out = append(out, known.Difference{Skips: true, Offered: true, Case: known.Pattern(known.NameIn(b.file, c.Case)), Reason: title})
+				out = append(out, Difference{Skips: true, Offered: true, Case: Pattern(NameIn(b.file, c.Case)), Reason: title})
 				seen[c.Case] = true
 			}
 		}

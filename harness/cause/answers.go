@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // difference is the first line in which two answers differ.
@@ -98,7 +98,7 @@ func lineClass(line string) string {
 		return errorClass(rest)
 	case '+':
 		if word, _, more := strings.Cut(rest, " "); !more {
-			return "+" + Fold(word)
+			return "+" + safetext.Fold(word)
 		}
 		return "status"
 	case '$':
@@ -147,7 +147,7 @@ func errorClass(text string) string {
 	if before, _, ok := strings.Cut(text, unknownArgument); ok {
 		text = before + unknownArgument
 	}
-	words := strings.Fields(Fold(text))
+	words := strings.Fields(safetext.Fold(text))
 	if len(words) == 0 {
 		return "error"
 	}

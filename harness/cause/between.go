@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Between is [Parts] for two replies to a command that belongs to no case.
@@ -52,7 +52,7 @@ func sentenceOf(line string) string {
 	if !isErrorLine(line) || lineClass(line) == unknown {
 		return lineClass(line)
 	}
-	return strings.TrimSpace(safetext.Prefix(inKey.Replace(Fold(errorText(line))), most))
+	return strings.TrimSpace(safetext.Prefix(inKey.Replace(safetext.Fold(errorText(line))), most))
 }
 
 // Title is the line about two answers, or parts of them, that differ.

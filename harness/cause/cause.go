@@ -1,6 +1,6 @@
-// Package cause (not meant for import) names what a result shows, with a key that is the same for every occurrence of one bug: the command or
+// Package cause names what a result shows, with a key that is the same for every occurrence of one bug: the command or
 // verb, the class of both answers, the packet and its rule, the invariant, or the crashed function and its assertion. Numbers, keys and names
-// are removed. internal/harness/causekey has the grammar of keys.
+// are removed. harness/verdict/causekey has the grammar of keys.
 //
 // It decides no verdict: that is the runner's job.
 package cause
@@ -10,7 +10,7 @@ import (
 	"encoding/hex"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 )
 
 // Kind says what sort of finding it is.
@@ -18,18 +18,12 @@ type Kind string
 
 // The kinds of finding.
 const (
-	Divergence    Kind = causekey.Divergence    // the target's answer is not the oracle's
-	OracleCrash   Kind = causekey.OracleCrash   // the oracle died
-	OracleHang    Kind = causekey.OracleHang    // the oracle runs but does not answer
-	OracleCorrupt Kind = causekey.OracleCorrupt // the oracle broke an invariant, or cannot read what it wrote
-	TargetCrash   Kind = causekey.TargetCrash
-	TargetHang    Kind = causekey.TargetHang
-	Invariant     Kind = "invariant" // the target broke an invariant
+	Invariant Kind = "invariant" // the target broke an invariant
 )
 
 // Kinds lists every kind in the order in which reports count them.
 func Kinds() []Kind {
-	return []Kind{Divergence, TargetCrash, TargetHang, Invariant, OracleCrash, OracleHang, OracleCorrupt}
+	return []Kind{causekey.Divergence, causekey.TargetCrash, causekey.TargetHang, Invariant, causekey.OracleCrash, causekey.OracleHang, causekey.OracleCorrupt}
 }
 
 // OfOracle reports whether the finding is a fault of the oracle, which says nothing against the target.
@@ -51,11 +45,6 @@ type Cause struct {
 
 // Same reports whether two results show the same fault, whatever was sent.
 func (c Cause) Same(d Cause) bool { return c.Kind == d.Kind && c.Core == d.Core }
-
-// SameEitherWay is Same, but also holds if the sides are exchanged, as with a random answer of two equal servers.
-func (c Cause) SameEitherWay(d Cause) bool {
-	return c.Same(d) || c.Kind == d.Kind && c.Mirror != "" && c.Mirror == d.Core
-}
 
 // Key identifies the fault among all findings.
 func (c Cause) Key() string {

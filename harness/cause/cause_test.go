@@ -7,7 +7,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 const src = "# A finding.\n\n" + casetest.PacketHeader + `
@@ -97,31 +99,6 @@ func TestDivergences(t *testing.T) {
 		if len(causes) != 1 || causes[0].Key() != tc.key {
 			t.Errorf("%s: %q and %q give %+v, want %s", tc.step, tc.want, tc.got, causes, tc.key)
 		}
-	}
-}
-
-// A command that the target does not run is no divergence, unless the oracle refused it before it ran.
-func TestUnexecuted(t *testing.T) {
-	c := parse(t)
-	for _, tc := range []struct {
-		want, got string
-		is        bool
-	}{
-		{"*1\n  :0", "-ERR slotnode does not execute 'bitfield'", true},
-		{"-ERR syntax error", "-ERR slotnode does not execute 'bitfield'", true},
-		{"-MOVED 1 h:2", "-ERR slotnode does not execute 'bitfield'", false},
-		{"-ERR unknown command 'bitfield', with", "-ERR slotnode does not execute 'bitfield'", false},
-		{"-ERR unknown subcommand 'X'. Try XGROUP HELP.", "-ERR slotnode does not execute 'xgroup'", false},
-		{"-ERR unknown subcommand or wrong number of arguments for 'X'. Try XGROUP HELP.", "-ERR slotnode does not execute 'xgroup'", true},
-		{"*1\n  :0", "-ERR syntax error", false},
-		{"-ERR slotnode does not execute 'bitfield'", "*1\n  :0", false},
-	} {
-		if got := cause.Unexecuted(result(t, c, "a GET foo", verdict.Fail, lines(tc.want), lines(tc.got))); got != tc.is {
-			t.Errorf("%q and %q: %v", tc.want, tc.got, got)
-		}
-	}
-	if cause.Unexecuted(result(t, c, "a GET foo", verdict.Pass, lines("$-1"), lines("$-1"))) {
-		t.Error("sides that agree")
 	}
 }
 
@@ -243,21 +220,6 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// What one side says today and the other tomorrow is the same difference, and nothing else is.
-func TestEitherWay(t *testing.T) {
-	c := parse(t)
-	of := func(want, got string) cause.Cause {
-		return cause.Of(c, result(t, c, "p recv PONG within=1s", verdict.Fail, lines(want), lines(got)))[0]
-	}
-	one := of("PONG sender=$a.id", "nothing")
-	if other := of("nothing", "PONG sender=$a.id"); one.Same(other) || !one.SameEitherWay(other) || !other.SameEitherWay(one) {
-		t.Errorf("%+v, %+v", one, other)
-	}
-	if other := of("PONG sender=$a.id\n  port=1", "PONG sender=$a.id\n  port=2"); one.SameEitherWay(other) || !other.SameEitherWay(other) {
-		t.Errorf("%+v, %+v", one, other)
-	}
-}
-
 // Hits of one fault have one key whatever was asked for, and two faults have two.
 func TestFold(t *testing.T) {
 	for _, tc := range []struct{ a, b string }{
@@ -265,15 +227,15 @@ func TestFold(t *testing.T) {
 		{"node 1111111111111111111111111111111111111111 at 0x1f", "node 2222222222222222222222222222222222222222 at 0xff"},
 		{"$a.id and ${p.addr}", "$b.id and $q.addr"},
 	} {
-		if cause.Fold(tc.a) != cause.Fold(tc.b) {
-			t.Errorf("%q and %q", cause.Fold(tc.a), cause.Fold(tc.b))
+		if safetext.Fold(tc.a) != safetext.Fold(tc.b) {
+			t.Errorf("%q and %q", safetext.Fold(tc.a), safetext.Fold(tc.b))
 		}
 	}
-	if cause.Fold("-MOVED 1") == cause.Fold("-ASK 1") {
+	if safetext.Fold("-MOVED 1") == safetext.Fold("-ASK 1") {
 		t.Error("MOVED is taken for ASK")
 	}
-	long := cause.Cause{Kind: cause.Divergence, Core: strings.Repeat("x/y ", 50)}
-	other := cause.Cause{Kind: cause.Divergence, Core: strings.Repeat("x/y ", 51)}
+	long := cause.Cause{Kind: causekey.Divergence, Core: strings.Repeat("x/y ", 50)}
+	other := cause.Cause{Kind: causekey.Divergence, Core: strings.Repeat("x/y ", 51)}
 	if long.Slug() == other.Slug() || len(long.Slug()) > 80 || strings.ContainsAny(long.Slug(), "/ ") {
 		t.Errorf("%s, %s", long.Slug(), other.Slug())
 	}

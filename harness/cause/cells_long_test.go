@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
 )
 
 // A field that is added at the end of a long reply is named, and the cell shows it.

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // Options of different arguments are different causes, even if their answers differ alike, and a baseline can tell them apart.

@@ -2,8 +2,8 @@ package cause
 
 import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/crash"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 )
 
 // Crash names a crash by the report in the server's log: what went wrong, and the two innermost functions of the server's own code.

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
 // part is a command in a transaction whose element of EXEC's reply differs. It is named as it would be outside the transaction, because a
@@ -61,7 +61,7 @@ func filteredParts(f *verdict.Filtered) (out []part) {
 // queue is not fully known.
 func queuedParts(c *scenario.Case, res *verdict.Result, step *verdict.Step, want, got []string) (out []part) {
 	exec := find(c, step)
-	if exec == nil || runner.Describe(c, exec) != "EXEC" {
+	if exec == nil || verb.Describe(c, exec) != "EXEC" {
 		return nil
 	}
 	ws, gs := elements(want), elements(got)
@@ -71,7 +71,7 @@ func queuedParts(c *scenario.Case, res *verdict.Result, step *verdict.Step, want
 	}
 	for i, st := range queue {
 		if !slices.Equal(ws[i], gs[i]) {
-			out = append(out, part{name: runner.Describe(c, st), want: ws[i], got: gs[i], multi: multi, index: i})
+			out = append(out, part{name: verb.Describe(c, st), want: ws[i], got: gs[i], multi: multi, index: i})
 		}
 	}
 	return out
@@ -87,7 +87,7 @@ func queued(c *scenario.Case, res *verdict.Result, exec *scenario.Step) (queue [
 			return queue, multi
 		case answered(&res.Steps[i], "+QUEUED"):
 			queue = append(queue, st)
-		case runner.Describe(c, st) == "MULTI" && answered(&res.Steps[i], "+OK"):
+		case verb.Describe(c, st) == "MULTI" && answered(&res.Steps[i], "+OK"):
 			queue, multi = nil, st.Line
 		}
 	}

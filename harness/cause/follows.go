@@ -7,12 +7,12 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // This file finds the differences that only follow from an earlier step. That changes their name and nothing else: they still fail a run,
@@ -50,7 +50,7 @@ func shiftedBy(c *scenario.Case, res *verdict.Result, step *verdict.Step, st *sc
 		if lines := before.Target.Lines; before != step && i >= 0 && len(lines) > 0 && lineClass(lines[len(lines)-1]) == "malformed reply" {
 			return res.Causes[i], true
 		}
-		name := runner.Describe(c, sent)
+		name := verb.Describe(c, sent)
 		switch {
 		case !found && hasStrayReply(c, before, sent):
 			if unread, ok := strings.CutPrefix(previous, "send "); ok { // the case expects no reply to it
@@ -74,10 +74,10 @@ func hasStrayReply(c *scenario.Case, step *verdict.Step, st *scenario.Step) bool
 	}
 	for _, later := range c.Steps() {
 		if later.Line > st.Line && later.Actor == st.Actor {
-			return !strings.HasPrefix(runner.Describe(c, later), "recv")
+			return !strings.HasPrefix(verb.Describe(c, later), "recv")
 		}
 	}
-	return !endless.MatchString(runner.Describe(c, st))
+	return !endless.MatchString(verb.Describe(c, st))
 }
 
 // endless matches the commands that the reference answers with more than one reply.
@@ -132,7 +132,7 @@ func affects(c *scenario.Case, skipped *verdict.Step, later *scenario.Step, misr
 	if st == nil || len(want) == 0 || strings.HasPrefix(want[0], "-") { // the reference did not execute it either
 		return false
 	}
-	name, laterName := runner.Describe(c, st), runner.Describe(c, later)
+	name, laterName := verb.Describe(c, st), verb.Describe(c, later)
 	sameConn := st.Actor == later.Actor
 	info := commandInfo()[strings.ToLower(strings.Replace(name, " ", "|", 1))]
 	switch {
@@ -140,7 +140,7 @@ func affects(c *scenario.Case, skipped *verdict.Step, later *scenario.Step, misr
 		return sameConn && laterName == "EXEC"
 	case name == "ASKING":
 		return sameConn && !slices.ContainsFunc(c.StepList(), func(s *scenario.Step) bool {
-			return s.Actor == st.Actor && st.Line < s.Line && s.Line < later.Line && runner.Describe(c, s) != "MULTI"
+			return s.Actor == st.Actor && st.Line < s.Line && s.Line < later.Line && verb.Describe(c, s) != "MULTI"
 		})
 	case ofConnection.MatchString(name) && (want[0] == "+OK" || !strings.HasPrefix(name, "CLIENT ")):
 		return sameConn

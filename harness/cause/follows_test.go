@@ -7,7 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // keysOf runs steps of the form "COMMAND => WANT => GOT" on paper, and returns the keys of those that differ. After GOT, "+more" stands for

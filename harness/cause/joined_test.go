@@ -7,8 +7,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 func TestNewRDBVersionIsOneEntry(t *testing.T) {
@@ -34,14 +34,14 @@ func TestNewRDBVersionIsOneEntry(t *testing.T) {
 func TestSeverityOfTheSlotMap(t *testing.T) {
 	const head, node = "*1\n  *3\n    :0\n    :99\n", "\n      \"127.0.0.1\"\n      :7000"
 	const id = "\n      \"$a.id\""
-	for got, want := range map[string]cause.Severity{
-		"    *3" + node + id: cause.SeverityMissing,
-		"    *2" + node:      cause.SeverityRouting,
-		"    *3" + strings.Replace(node, "7000", "7001", 1) + id: cause.SeverityRouting,
+	for got, want := range map[string]causekey.Severity{
+		"    *3" + node + id: causekey.Missing,
+		"    *2" + node:      causekey.Routing,
+		"    *3" + strings.Replace(node, "7000", "7001", 1) + id: causekey.Routing,
 	} {
 		found := parts(t, "a CLUSTER SLOTS", head+"    *4"+node+id+"\n      *0", head+got)
 		const released = "divergence CLUSTER SLOTS: in array array of another value"
-		if len(found) != 1 || cause.SeverityOf(found[0].Key) != want || found[0].Key != released && found[0].Exact != released {
+		if len(found) != 1 || causekey.SeverityOf(found[0].Key) != want || found[0].Key != released && found[0].Exact != released {
 			t.Errorf("%s\n%+v, want %s under the released key", got, found, want)
 		}
 	}

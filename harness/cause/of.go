@@ -6,12 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/puppet"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/peer/guard"
+	"github.com/slotdiff/slotdiff/harness/peer/puppet"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -39,7 +40,7 @@ func OfStep(c *scenario.Case, res *verdict.Result, step *verdict.Step) []Cause {
 			out = append(out, ofFault(c, res, step, side.w, side.a.Fault))
 		}
 	}
-	if len(out) == 2 && out[0].Kind == OracleCorrupt && out[1].Kind == Invariant && out[0].Core == out[1].Core {
+	if len(out) == 2 && out[0].Kind == causekey.OracleCorrupt && out[1].Kind == Invariant && out[0].Core == out[1].Core {
 		out = out[:1] // the target has the oracle's bug
 	}
 	if out == nil && step.Verdict == verdict.Fail {
@@ -77,15 +78,6 @@ func deciding(res *verdict.Result) *verdict.Step {
 	return nil
 }
 
-// Unexecuted reports whether the sides differ because the target does not implement a command that the oracle ran.
-func Unexecuted(res *verdict.Result) bool {
-	step := deciding(res)
-	if step == nil || step.Oracle == nil || step.Target == nil || len(step.Oracle.Lines) == 0 || len(step.Target.Lines) == 0 {
-		return false
-	}
-	return strings.HasPrefix(step.Target.Lines[0], NotExecuted) && !BeforeItRan(step.Oracle.Lines[0])
-}
-
 func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdict.Source, f *verdict.Fault) Cause {
 	first, _, _ := strings.Cut(f.Detail, "\n")
 	out := Cause{Title: fmt.Sprintf("%s: %s at %s: %s", w, f.Kind, describe(c, step), first)}
@@ -97,14 +89,14 @@ func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdic
 	terse := false
 	switch f.Kind {
 	case verdict.FaultCrash:
-		pick(OracleCrash, TargetCrash)
+		pick(causekey.OracleCrash, causekey.TargetCrash)
 		var log string
 		if side := res.Sides[w]; side != nil {
 			log = side.NodeLogs[f.Node]
 		}
 		report := crashReport(log, f.Detail) // a server that crashed as it started left no log but the detail
 		if report == nil {
-			out.Core, out.Trigger = Fold(first), trigger(c, step.Line)
+			out.Core, out.Trigger = safetext.Fold(first), trigger(c, step.Line)
 			break
 		}
 		out.Core, terse = report.Key(), report.Terse
@@ -113,14 +105,14 @@ func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdic
 			out.Trigger = trigger(c, step.Line)
 		}
 	case verdict.FaultHang:
-		pick(OracleHang, TargetHang)
+		pick(causekey.OracleHang, causekey.TargetHang)
 		out.Core = "hang"
 		out.Trigger = trigger(c, step.Line)
 		if out.Trigger == "" {
 			out.Core += " at " + describe(c, step)
 		}
 	default:
-		pick(OracleCorrupt, Invariant)
+		pick(causekey.OracleCorrupt, Invariant)
 		if f.Report != "" {
 			out.Core = "logged " + f.Report
 			break
@@ -134,12 +126,12 @@ func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdic
 // invariant returns the message of a broken invariant without its values.
 func invariant(detail string) string {
 	first, rest, _ := strings.Cut(detail, "\n")
-	core := Fold(first)
+	core := safetext.Fold(first)
 	// A server that does not start from its nodes.conf gives the reason in its log.
 	for line := range strings.Lines(rest) {
 		for _, mark := range []string{"==> ", "Unrecoverable error: "} {
 			if _, said, ok := strings.Cut(line, mark); ok {
-				return core + " " + Fold(said)
+				return core + " " + safetext.Fold(said)
 			}
 		}
 	}
@@ -154,7 +146,7 @@ func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause 
 	what, want, have := first.name, first.want, first.got
 	d := compare(want, have)
 	out := Cause{
-		Kind: Divergence, Core: coreOf(what, d.class), Mirror: coreOf(what, compare(have, want).class),
+		Kind: causekey.Divergence, Core: coreOf(what, d.class), Mirror: coreOf(what, compare(have, want).class),
 		Title: title(what, d.got, d.want),
 	}
 	if d.header != "" && packetVerb(what) {
@@ -180,7 +172,7 @@ func asksAbout(c *scenario.Case, step *verdict.Step) string {
 	if st == nil || len(st.Words) < 3 {
 		return ""
 	}
-	switch runner.Describe(c, st) {
+	switch verb.Describe(c, st) {
 	case "COMMAND GETKEYS", "COMMAND GETKEYSANDFLAGS":
 		return strings.ToUpper(st.Words[2].String())
 	}
@@ -212,7 +204,7 @@ func find(c *scenario.Case, step *verdict.Step) *scenario.Step {
 
 func describe(c *scenario.Case, step *verdict.Step) string {
 	if st := find(c, step); st != nil {
-		return runner.Describe(c, st)
+		return verb.Describe(c, st)
 	}
 	return "the end"
 }
@@ -220,9 +212,9 @@ func describe(c *scenario.Case, step *verdict.Step) string {
 // trigger names the last packet sent up to a line, with the rule that rejects it, or else the last command. Line 0 is the end of the case.
 func trigger(c *scenario.Case, line int) string {
 	out := ""
-	awaitsClose := func(st *scenario.Step) bool { return st.Line == line && runner.Describe(c, st) == "recv MFSTART" }
+	awaitsClose := func(st *scenario.Step) bool { return st.Line == line && verb.Describe(c, st) == "recv MFSTART" }
 	pastClosing := c.Header.Source == causekey.BusEpisode && !slices.ContainsFunc(c.StepList(), awaitsClose)
-	for _, p := range runner.Packets(c) {
+	for _, p := range verb.Packets(c) {
 		if line != 0 && p.Step.Line > line {
 			break
 		}
@@ -237,7 +229,7 @@ func trigger(c *scenario.Case, line int) string {
 		if line != 0 && st.Line >= line {
 			break
 		}
-		if what := runner.Describe(c, st); what != "" && what[0] >= 'A' && what[0] <= 'Z' {
+		if what := verb.Describe(c, st); what != "" && what[0] >= 'A' && what[0] <= 'Z' {
 			out = what
 		}
 	}

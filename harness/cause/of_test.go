@@ -3,8 +3,8 @@ package cause
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 func TestClosingPacketIsNoTrigger(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Limits on what one step reports.
@@ -36,7 +36,7 @@ func Parts(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []ver
 		case found.Kind == Invariant: // what came before it is chance: the check runs after every step
 			general.Key, general.Exact = causekey.Key{Kind: string(Invariant), Subject: found.Core}.String(), general.Key
 			out = append(append(out, general), furtherLeaks(step)...)
-		case found.Kind != Divergence:
+		case found.Kind != causekey.Divergence:
 			out = append(out, general)
 		case hasFacts(step):
 			out = append(out, partsOfSnapshot(c, step)...)
@@ -78,7 +78,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 		general.Reordered = a.cell == nil && isReordered(causekey.Key{Subject: a.name}.Command(), step.Text, a.want, a.got)
 		for _, p := range split(a.name, a.want, a.got, step.Target.Refusals) {
 			v := general
-			key := causekey.Key{Kind: string(Divergence), Subject: a.name, Got: p.class}
+			key := causekey.Key{Kind: string(causekey.Divergence), Subject: a.name, Got: p.class}
 			switch {
 			case p.subject != "":
 				key.Subject = p.subject

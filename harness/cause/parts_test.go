@@ -9,7 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/payload"
+	"github.com/slotdiff/slotdiff/harness/answer/payload"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

@@ -1,7 +1,6 @@
 package cause
 
 import (
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
@@ -9,7 +8,7 @@ import (
 // withRedisBug names the known bug of Redis that a case triggers in the cause of its fault. The name keeps apart the bugs that end in the
 // same loop, signal or assertion. A sanitizer or a language runtime reports the faulty line itself, so its cause stays as it is.
 func withRedisBug(out Cause, terse bool, c *scenario.Case, step *verdict.Step, f *verdict.Fault) Cause {
-	remark := runner.RedisBugRemark(c, step, f)
+	remark := RedisBugRemark(c, step, f)
 	if remark == "" {
 		return out
 	}

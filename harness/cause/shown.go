@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Shown joins the keys of a result's causes that are not accepted, so that two cases with the same bug get the same name. A result without
@@ -16,7 +17,7 @@ func Shown(r *verdict.Result) string {
 		}
 	}
 	if keys == nil {
-		return string(r.Verdict) + " " + Fold(r.Cause)
+		return string(r.Verdict) + " " + safetext.Fold(r.Cause)
 	}
 	return strings.Join(keys, "\n")
 }

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 )
 
 // hasFacts reports whether a step is a full snapshot, or shows counters in the same form. Its text is then the subject of its causes.
@@ -20,11 +20,11 @@ func ofSnapshot(step *verdict.Step) (out []Cause) {
 		core := coreOf(step.Text, d.Want.Kind)
 		if !slices.ContainsFunc(out, func(c Cause) bool { return c.Core == core }) {
 			title := fmt.Sprintf("%s: %s: %s, not %s", step.Text, d.Want.Key(), d.Got.Value, d.Want.Value)
-			out = append(out, Cause{Kind: Divergence, Core: core, Mirror: core, Title: title})
+			out = append(out, Cause{Kind: causekey.Divergence, Core: core, Mirror: core, Title: title})
 		}
 	}
 	if out == nil {
-		return []Cause{{Kind: Divergence, Core: coreOf(step.Text, "no facts"), Title: step.Text + ": the answer has no facts"}}
+		return []Cause{{Kind: causekey.Divergence, Core: coreOf(step.Text, "no facts"), Title: step.Text + ": the answer has no facts"}}
 	}
 	return out
 }
@@ -45,7 +45,7 @@ func partsOfSnapshot(c *scenario.Case, step *verdict.Step) (out []verdict.Cause)
 			parts = append(parts, causekey.Part{Place: stepID(c, step), Size: causekey.Inner, Value: fingerprint(value)}.String())
 		}
 		out = append(out, verdict.Cause{
-			Key: found.Key(), Kind: string(Divergence), Title: found.Title, Line: step.Line, General: found.Key(),
+			Key: found.Key(), Kind: string(causekey.Divergence), Title: found.Title, Line: step.Line, General: found.Key(),
 			Step: stepID(c, step), Value: fingerprint(values[found.Core]...), Parts: strings.Join(parts, " "),
 			Subject: step.Text, Want: first[found.Core].Want.Value, Got: first[found.Core].Got.Value,
 		})

@@ -3,7 +3,7 @@ package cause
 import (
 	"fmt"
 
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // title describes a difference for people, with both values.

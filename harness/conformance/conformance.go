@@ -15,18 +15,16 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/catalog"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/resources"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/catalog"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/resources"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Options say what is tested, and against what.
@@ -109,10 +107,10 @@ func open(t *testing.T, o Options) (*gate.Suite, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := g.Open(t.Context(), sides.Options{
+	s, err := g.Open(t.Context(), gate.Servers{
 		Oracle: cmp.Or(o.Oracle, gate.Recorded), Target: o.Target, Progress: func(line string) { t.Log(line) },
 	})
-	if e, ok := errors.AsType[*sides.FlagError](err); ok {
+	if e, ok := errors.AsType[*gate.FlagError](err); ok {
 		e.Flag = map[string]string{"--oracle": "Options.Oracle", "--target": "Options.Target"}[e.Flag]
 	}
 	if err != nil {
@@ -132,7 +130,7 @@ func open(t *testing.T, o Options) (*gate.Suite, error) {
 // rules translates the options for package gate.
 func rules(o Options) (*gate.Gate, error) {
 	opts := gate.Options{
-		Baselines: o.Baselines, Mode: cmp.Or(o.Mode, runner.Strict), TopologyHook: o.TopologyHook,
+		Baselines: o.Baselines, Mode: cmp.Or(o.Mode, verdict.Strict), TopologyHook: o.TopologyHook,
 		Retries: max(0, cmp.Or(o.Retries, gate.DefaultRetries)), FailFlaky: o.FailFlaky,
 	}
 	if o.Baseline != "" {

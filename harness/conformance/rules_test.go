@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/conformance"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 const optionsVar = "SLOTDIFF_TEST_OPTIONS"

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Brief summarizes a step that passed: its request and the first line of its answer.

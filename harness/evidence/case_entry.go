@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // This file has the record that a run's summary keeps of one case.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // Rank orders causes by how much attention they need. A lower rank is listed first.
@@ -20,11 +20,6 @@ const (
 	OfOracle               // a fault of the oracle, which does not count against the target
 	KnownCause             // accepted
 )
-
-// Grave is the old name of [Fatal].
-//
-// Deprecated: Use Fatal.
-const Grave = Fatal
 
 // Rank returns the rank of the cause.
 func (c *CauseEntry) Rank() Rank {

@@ -9,8 +9,8 @@ import (
 	"unicode"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // This file decides which hits are one change between two releases: those that differ in the same way. A key says too little for that, so

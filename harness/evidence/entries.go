@@ -8,9 +8,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // Hit is a difference with its cause and its case.

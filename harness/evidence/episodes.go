@@ -3,7 +3,7 @@ package evidence
 import (
 	"slices"
 
-	"github.com/slotdiff/slotdiff/internal/harness/overview"
+	"github.com/slotdiff/slotdiff/harness/evidence/overview"
 )
 
 // episodes returns those of each fuzzer of a gate, in a fixed order. Any may be nil.

@@ -19,8 +19,9 @@ import (
 	"github.com/google/jsonschema-go/jsonschema"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -190,7 +191,7 @@ func TestRunDirectory(t *testing.T) {
 			t.Errorf("counts %v", s.Counts)
 		}
 	}
-	if s.ExitCode != verdict.ExitDivergence {
+	if s.ExitCode != outcome.ExitDifferent {
 		t.Errorf("exit code %d", s.ExitCode)
 	}
 

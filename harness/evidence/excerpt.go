@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // These limit how much of one answer a summary, and so every report, holds. The transcripts in the case's directory are complete.

@@ -4,8 +4,8 @@ import (
 	"path"
 	"path/filepath"
 
+	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 )
 
 // AddFinding is [Run.Add] for what a fuzzer has found in a run of two builds. input names the one of its files that replays it.

@@ -15,7 +15,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -406,6 +406,3 @@ func MissingShards(finished []string) (missing []string) {
 	}
 	return missing
 }
-
-// WorstCode combines the exit codes of shards: a divergence wins over unknown, and unknown over an error.
-func WorstCode(codes []int) int { return outcome.ExitCode(outcome.Ending{Earlier: codes}) }

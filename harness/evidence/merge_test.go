@@ -11,7 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // shardDir writes the run directory of a shard with these results.
@@ -50,7 +51,7 @@ func TestMerge(t *testing.T) {
 	b := shardDir(t, at.Add(time.Second), "2/2", nil, result(verdict.Fail, "redirect/c"), result(verdict.Fail, "redirect/c"), result(verdict.Skip, "redirect/d"))
 	dir, s := merged(t, a, b)
 
-	if s.ExitCode != verdict.ExitDivergence || s.Interrupted || s.Counts[verdict.Fail] != 3 || s.Counts[verdict.Pass] != 1 || s.Counts[verdict.Skip] != 1 {
+	if s.ExitCode != outcome.ExitDifferent || s.Interrupted || s.Counts[verdict.Fail] != 3 || s.Counts[verdict.Pass] != 1 || s.Counts[verdict.Skip] != 1 {
 		t.Errorf("exit code %d, interrupted %v, counts %v", s.ExitCode, s.Interrupted, s.Counts)
 	}
 	if len(s.Causes) != 1 || s.Causes[0].Count != 3 || s.Causes[0].Case != "redirect/b" {
@@ -123,22 +124,22 @@ func TestMergeTakesTheNewest(t *testing.T) {
 // Cases that did not run and missing shards are reported, and the run does not pass.
 func TestMergeOfAPart(t *testing.T) {
 	early := func(s *Summary) {
-		s.Interrupted, s.Stopped, s.NotRun, s.ExitCode = true, "--max-time 1m0s", []string{"redirect/b", "redirect/c"}, verdict.ExitUsage
+		s.Interrupted, s.Stopped, s.NotRun, s.ExitCode = true, "--max-time 1m0s", []string{"redirect/b", "redirect/c"}, outcome.ExitNothing
 	}
 	a := shardDir(t, at, "1/3", early, result(verdict.Pass, "redirect/a"))
 	rest := shardDir(t, at.Add(time.Minute), "", nil, result(verdict.Pass, "redirect/b"))
 	b := shardDir(t, at, "2/3", nil, result(verdict.Pass, "redirect/d"))
 	_, s := merged(t, a, b, rest)
-	if !s.Interrupted || s.ExitCode != verdict.ExitUsage || s.Stopped != "--max-time 1m0s, missing shards: 3/3" || !slices.Equal(s.NotRun, []string{"redirect/c"}) {
+	if !s.Interrupted || s.ExitCode != outcome.ExitNothing || s.Stopped != "--max-time 1m0s, missing shards: 3/3" || !slices.Equal(s.NotRun, []string{"redirect/c"}) {
 		t.Errorf("interrupted %v, exit code %d, stopped %q, not run %q", s.Interrupted, s.ExitCode, s.Stopped, s.NotRun)
 	}
-	c := shardDir(t, at, "3/3", func(s *Summary) { s.ExitCode = verdict.ExitOK }) // this shard got no cases
+	c := shardDir(t, at, "3/3", func(s *Summary) { s.ExitCode = outcome.ExitOK }) // this shard got no cases
 	last := shardDir(t, at.Add(time.Minute), "", nil, result(verdict.Pass, "redirect/c"))
 	if _, s = merged(t, a, b, c, rest, last); s.Interrupted || s.ExitCode != 0 || s.Stopped != "" || s.NotRun != nil {
 		t.Errorf("interrupted %v, exit code %d, stopped %q, not run %q", s.Interrupted, s.ExitCode, s.Stopped, s.NotRun)
 	}
-	stale := shardDir(t, at, "", func(s *Summary) { s.ExitCode = verdict.ExitUsage }, result(verdict.Pass, "redirect/a"))
-	if _, s = merged(t, stale, rest); s.ExitCode != verdict.ExitUsage {
+	stale := shardDir(t, at, "", func(s *Summary) { s.ExitCode = outcome.ExitNothing }, result(verdict.Pass, "redirect/a"))
+	if _, s = merged(t, stale, rest); s.ExitCode != outcome.ExitNothing {
 		t.Errorf("exit code %d although a shard had an error", s.ExitCode)
 	}
 }

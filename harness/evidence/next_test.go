@@ -3,9 +3,9 @@ package evidence
 import (
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/scenario/profile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/profile"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 func TestNextIsWhatStopsMostCases(t *testing.T) {

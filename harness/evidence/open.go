@@ -3,8 +3,8 @@ package evidence
 import (
 	"slices"
 
-	"github.com/slotdiff/slotdiff/internal/harness/overview"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/evidence/overview"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 )
 
 // This file carries [Summary].Open, the list of what a run has seen but not ruled on, into the run's public summary and into a merge of shards.

@@ -5,18 +5,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 func TestMergeIsIncompleteUntilAnOpenEntryIsRepeated(t *testing.T) {
 	open := []register.Entry{{Kind: register.KindCounter, Input: "a/open", Detail: "strict"}}
 	stopped := shardDir(t, at, "", func(s *Summary) {
-		s.Interrupted, s.Stopped, s.Open, s.ExitCode = true, "--max-time 1m0s", open, verdict.ExitUsage
+		s.Interrupted, s.Stopped, s.Open, s.ExitCode = true, "--max-time 1m0s", open, outcome.ExitNothing
 	}, result(verdict.Pass, "a/open"), result(verdict.Pass, "a/closed"))
 	for repeated, wantOpen := range map[string][]register.Entry{"a/open": nil, "a/closed": open} {
 		_, s := merged(t, stopped, shardDir(t, at.Add(time.Minute), "", nil, result(verdict.Pass, repeated)))
-		if isComplete := wantOpen == nil; !slices.Equal(s.Open, wantOpen) || s.Interrupted == isComplete || (s.ExitCode == verdict.ExitOK) != isComplete {
+		if isComplete := wantOpen == nil; !slices.Equal(s.Open, wantOpen) || s.Interrupted == isComplete || (s.ExitCode == outcome.ExitOK) != isComplete {
 			t.Errorf("after repeating %s: exit code %d, interrupted %t, open %v", repeated, s.ExitCode, s.Interrupted, s.Open)
 		}
 	}

@@ -3,7 +3,7 @@ package evidence
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 )
 
 // The title of a fault says once what kind it is.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/slotdiff/slotdiff/harness/capture"
+	"github.com/slotdiff/slotdiff/harness/peer/capture"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slotdiff/slotdiff/harness/capture"
+	"github.com/slotdiff/slotdiff/harness/peer/capture"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 

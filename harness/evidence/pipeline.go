@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/ci"
+	"github.com/slotdiff/slotdiff/internal/ci"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

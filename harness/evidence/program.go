@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // module is this module's path, and tool is the directory of its main command.

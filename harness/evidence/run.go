@@ -1,4 +1,4 @@
-// Package evidence (not meant for import) writes the run directory: the JSONL log, the summary, the JUnit file, provenance (env.json,
+// Package evidence writes the run directory: the JSONL log, the summary, the JUnit file, provenance (env.json,
 // manifest.json, repro.lock) and, for each case that did not pass, the case, the diff, the transcripts, the traffic and every node's files.
 //
 // A run directory appears atomically: it is written under a temporary name and renamed last. If that fails, the partial directory keeps its
@@ -29,13 +29,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/evidence/overview"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/base/ownbug"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/overview"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/ownbug"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // A valid line passes the schema, and a line with a missing or invalid field does not.

@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/harness/scenario/profile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/profile"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // Score counts the cases of one profile. Each case is in one of the five counts.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 func TestScores(t *testing.T) {
@@ -20,11 +21,11 @@ func TestScores(t *testing.T) {
 		{Profile: "routing", Passed: 1, Known: 1, Next: "divergence GET: nil, not bulk", NextCases: 1},
 		{Profile: "bus", NotRun: 2, Skipped: 1, Next: "lacks nodes.conf", NextCases: 2},
 	}
-	if !reflect.DeepEqual(s.Profiles, want) || s.ExitCode != verdict.ExitOK {
+	if !reflect.DeepEqual(s.Profiles, want) || s.ExitCode != outcome.ExitOK {
 		t.Errorf("exit code %d, scores %+v; want 0, %+v", s.ExitCode, s.Profiles, want)
 	}
 	s.Cases[0].FailsAsNotRun = true
-	if s.count(); s.ExitCode != verdict.ExitDivergence {
+	if s.count(); s.ExitCode != outcome.ExitDifferent {
 		t.Errorf("exit code %d with a cause that nothing accepts, want 1", s.ExitCode)
 	}
 }

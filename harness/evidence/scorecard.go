@@ -2,7 +2,7 @@ package evidence
 
 import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // answersOf adds up the answers of a case for the compatibility table. An accepted difference is a difference.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/diff"
+	"github.com/slotdiff/slotdiff/harness/answer/diff"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/scenario/profile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 // stepDuration is how long the slower side took.

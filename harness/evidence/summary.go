@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
+	"github.com/slotdiff/slotdiff/harness/evidence/overview"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/overview"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -152,14 +152,6 @@ func (s *Summary) count() {
 	}
 	s.Outcomes, s.Profiles = s.outcomes(), scores(s.Cases)
 	s.ExitCode = outcome.ExitCode(outcome.Ending{Cases: &s.Outcomes, Policy: s.Policy})
-}
-
-// Fail gives a run that has passed another exit code, for a reason other than its outcomes. It is for other programs: slotdiff itself does
-// not call it.
-func (s *Summary) Fail(code int) {
-	if s.ExitCode == verdict.ExitOK {
-		s.ExitCode = code
-	}
 }
 
 // sort orders the cases by name and mode, independently of when they finished.

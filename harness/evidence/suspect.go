@@ -3,8 +3,8 @@ package evidence
 import (
 	"math"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/harness/diagnose"
+	"github.com/slotdiff/slotdiff/harness/evidence/diagnose"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 

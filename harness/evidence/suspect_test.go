@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/cases"
-	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/harness/diagnose"
+	"github.com/slotdiff/slotdiff/harness/evidence/diagnose"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // This is a leave-one-out test: it replays the failures of each known fault with that fault removed from the dictionary, as a new bug

@@ -6,8 +6,9 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // BugMarkdown renders the report of one bug as a Markdown document of its own.
@@ -104,7 +105,7 @@ func (p *pageData) BugPages() (views []bugView) {
 // bugsHeadline returns the headline that counts the bugs of a campaign with --bugs, and otherwise "". If no bug fails the campaign but something else
 // does, it adds the word for the exit code.
 func bugsHeadline(s *evidence.Summary) string {
-	if s.Bugs.Headline == "" || s.ExitCode == verdict.ExitOK || failingBugs(s) != nil {
+	if s.Bugs.Headline == "" || s.ExitCode == outcome.ExitOK || failingBugs(s) != nil {
 		return s.Bugs.Headline
 	}
 	return s.Bugs.Headline + "; " + endings[s.ExitCode]

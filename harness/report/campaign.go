@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // This file has the parts of a report that only a campaign fills.

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 )
 
 // isLeak reports whether the finding is one of the leaks at the end of a case.

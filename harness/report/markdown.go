@@ -8,9 +8,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/plural"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/plural"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // These limit the Markdown summary. GitHub rejects a summary of more than a megabyte.
@@ -40,7 +40,7 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 			open = append(open, f)
 		}
 	}
-	if fresh == nil && added == nil && s.ExitCode != verdict.ExitOK {
+	if fresh == nil && added == nil && s.ExitCode != outcome.ExitOK {
 		fresh, open = open, nil
 	}
 	m.list(fresh, maxFull)
@@ -96,7 +96,7 @@ func (m *markdown) unconfirmed() {
 	listed := 0
 	for i := range m.Cases {
 		c := &m.Cases[i]
-		if why := m.Unsteady[c.Case]; why != "" && c.Outcomes.Has(outcome.Unconfirmed) && m.ExitCode == verdict.ExitUnknown && listed < maxFull {
+		if why := m.Unsteady[c.Case]; why != "" && c.Outcomes.Has(outcome.Unconfirmed) && m.ExitCode == outcome.ExitInconclusive && listed < maxFull {
 			listed++
 			fmt.Fprintf(m, "\n**Unclear: the target failed, but retries did not confirm it**, in %s: %s\n", code(c.Case), prose(firstResult(why)))
 		}

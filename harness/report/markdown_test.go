@@ -8,7 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -89,7 +89,7 @@ func TestNoTwoEntriesHaveOneTitle(t *testing.T) {
 }
 
 func TestHarnessErrorIsNoChange(t *testing.T) {
-	s := &evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity), ExitCode: verdict.ExitUnknown}
+	s := &evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity), ExitCode: outcome.ExitInconclusive}
 	s.Cases = []evidence.CaseEntry{{Case: "x/y", Verdict: verdict.Unknown, Cause: "no free port"}}
 	for _, page := range []string{string(must(Markdown(s))), string(must(HTML(s)))} {
 		if !strings.Contains(page, "no free port") || strings.Contains(page, "Changes<") || strings.Contains(page, "1 change") {

@@ -8,9 +8,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/plural"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/plural"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // The facts of snapshots are called "facts" in the line that scripts read, and have a plainer name for people.
@@ -118,7 +118,7 @@ func switchAdvice(s *evidence.Summary) string {
 
 // doubt says why a run that has no failure is inconclusive as a whole, or returns "".
 func doubt(s *evidence.Summary) string {
-	if why := s.Outcomes.Doubt(s.Policy); why != "" && s.ExitCode == verdict.ExitUnknown && s.Campaign == nil {
+	if why := s.Outcomes.Doubt(s.Policy); why != "" && s.ExitCode == outcome.ExitInconclusive && s.Campaign == nil {
 		return "inconclusive: " + why
 	}
 	return ""

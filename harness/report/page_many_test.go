@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 

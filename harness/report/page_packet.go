@@ -3,7 +3,7 @@ package report
 import (
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 

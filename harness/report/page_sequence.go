@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // sequence is the sequence diagram of a case, up to the difference. Each actor has a lane (a vertical line), and each message is a

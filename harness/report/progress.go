@@ -9,8 +9,8 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/base/plural"
-	"github.com/slotdiff/slotdiff/internal/harness/overview"
+	"github.com/slotdiff/slotdiff/harness/evidence/overview"
+	"github.com/slotdiff/slotdiff/internal/plural"
 )
 
 // maxChanges is how many causes a run names for each trend, such as "newly right", without -v.

@@ -1,4 +1,4 @@
-// Package report (not meant for import) presents runs to people and to CI: lines and live progress on a terminal, JSON, GitHub annotations,
+// Package report presents runs to people and to CI: lines and live progress on a terminal, JSON, GitHub annotations,
 // and a self-contained HTML file.
 //
 // It only formats the results in package evidence. It starts no process, and reads no file except the summary of a finished run.
@@ -19,7 +19,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Format names a way of printing a run.

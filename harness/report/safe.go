@@ -4,8 +4,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // styleCode matches the escape sequences that set colors and weights.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Options say what the terminal can do.
@@ -274,7 +274,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	s = withoutFixesInControl(s)
 	list := findings(s)
 	verbose := t.opts.Verbose
-	brief := s.ExitCode == verdict.ExitOK && !verbose
+	brief := s.ExitCode == outcome.ExitOK && !verbose
 	if !brief {
 		b.WriteString(flaky(s))
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // This file gives each case and finding one of the seven words of package outcome.

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 )
 
 func TestFirstScreenOfAYoungServer(t *testing.T) {

@@ -3,18 +3,14 @@ package runner
 import (
 	"context"
 
+	"github.com/slotdiff/slotdiff/harness/runner/suite"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // Events are callbacks for a suite's progress. They are called one at a time, and any may be nil.
 type Events suite.Events
-
-// DefaultParallel returns how many cases run at once on this machine, given the reference's driver, which may be nil.
-func DefaultParallel(o oracle.Driver) int { return suite.DefaultParallel(o) }
 
 // RunAll runs every case with cfg, at most parallel at a time, as [suite.Run] does.
 func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel int, ev Events) []*verdict.Result {

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
+	"github.com/slotdiff/slotdiff/harness/runner/execute"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // An invariant that the probe has found broken on a new node, before any input, is called always broken. It would fail every case at its first step.

@@ -3,16 +3,16 @@ package runner
 import (
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/liar"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/peer/liar"
+	"github.com/slotdiff/slotdiff/harness/runner/execute"
+	"github.com/slotdiff/slotdiff/harness/runner/suite"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/panel"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/harness/witness/panel"
+	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -31,10 +31,6 @@ type Config struct {
 	// Pace is how many times faster than real time the target's clock may run while a step waits, if its driver supports that. Zero means 1. It must
 	// be 1 with a live reference, because Redis runs in real time.
 	Pace int
-	// Known accepts a failed case entirely, whatever its differences. It may be nil.
-	//
-	// Deprecated: Use Causes, which accepts one difference without hiding the others.
-	Known func(c *scenario.Case, target oracle.Identity, mode string) (reason string, ok bool)
 	// Causes names the differences of a step that did not pass, each with the reason why it is accepted, if it is. The case continues after
 	// a step whose differences are all accepted. If Causes is nil, nothing is named and any failure ends the case.
 	Causes func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause
@@ -123,12 +119,6 @@ type Config struct {
 	repeats   int
 	judgesEnd bool
 }
-
-// The values of [Config].Mode.
-const (
-	Strict   = "strict"
-	Hardened = "hardened"
-)
 
 // Proven caches the end-of-case checks that have passed, such as a restart from a given nodes.conf. The zero value is ready to use, and it
 // is safe for concurrent use.

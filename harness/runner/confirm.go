@@ -5,16 +5,17 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/answer/noise"
+	"github.com/slotdiff/slotdiff/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/runner/suite"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/resources"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
-	"github.com/slotdiff/slotdiff/internal/harness/noise"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/parallel"
+	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -27,7 +28,7 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 	trial.Own = c.Loose || c.Header.Scenario == "" || c.Header.Recorded == ""
 	trial.Awaits = func(line int) bool { return awaits(c, line) }
 	trial.Sends = func(line int) bool {
-		return slices.ContainsFunc(Read(c), func(st *Reading) bool { return st.Step.Line == line && verb.Has[*Command](st) })
+		return slices.ContainsFunc(verb.Read(c), func(st *verb.Reading) bool { return st.Step.Line == line && verb.Has[*verb.Command](st) })
 	}
 	trial.FromTables = func(line int) bool {
 		return slices.ContainsFunc(c.StepList(), func(st *scenario.Step) bool { return st.Line == line && st.Added })
@@ -136,7 +137,7 @@ func (cfg Config) takesSnapshots() bool {
 
 // referenceAlone returns the configuration that runs a case on the reference, with the same input as in a run on both sides.
 func (cfg Config) referenceAlone(c *scenario.Case) Config {
-	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: Strict, Omit: cfg.Omit, starts: cfg.starts}
+	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: verdict.Strict, Omit: cfg.Omit, starts: cfg.starts}
 	alone.Unrecorded, alone.SkipEnd, alone.asked, alone.reportsNoBreach = cfg.Unrecorded, cfg.SkipEnd, true, true
 	if cfg.referenceKind() == refkind.OtherBuild {
 		alone = alone.against(refkind.OtherBuild)
@@ -150,11 +151,11 @@ func (cfg Config) referenceAlone(c *scenario.Case) Config {
 
 // awaits reports whether the step on a line of c repeats a query until it gets the expected answer.
 func awaits(c *scenario.Case, line int) bool {
-	return slices.ContainsFunc(Read(c), func(st *Reading) bool {
+	return slices.ContainsFunc(verb.Read(c), func(st *verb.Reading) bool {
 		switch op := st.Op.(type) {
-		case *Wait:
+		case *verb.Wait:
 			return st.Step.Line == line && !op.Always
-		case *Agree:
+		case *verb.Agree:
 			return st.Step.Line == line
 		}
 		return false
@@ -163,7 +164,7 @@ func awaits(c *scenario.Case, line int) bool {
 
 // Repeat runs a case several times, at most four at once.
 func Repeat(ctx context.Context, c *scenario.Case, cfg Config, times int) []*verdict.Result {
-	return judge.Repeat(context.WithoutCancel(ctx), times, 4, func(int) *verdict.Result { return Run(ctx, c, cfg) })
+	return parallel.Repeat(context.WithoutCancel(ctx), times, 4, func(int) *verdict.Result { return Run(ctx, c, cfg) })
 }
 
 // OracleAnswer returns the reference's answer to the step on a line, or nil if that step did not run.

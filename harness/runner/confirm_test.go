@@ -10,16 +10,16 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/answer/noise"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/runner/suite"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/noise"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // lives starts each server with the next answers, and all later ones with the last. With cycle, it begins again instead.
@@ -94,7 +94,7 @@ func TestRulings(t *testing.T) {
 			t.Parallel()
 			c := casetest.Parse(t, "x.case", twoGets)
 			c.Header.TargetOnly = tc.targetOnly
-			cfg := runner.Config{Oracle: tc.reference, Target: tc.target, Mode: runner.Strict, Again: &suite.Retry{Plays: 3}}
+			cfg := runner.Config{Oracle: tc.reference, Target: tc.target, Mode: verdict.Strict, Again: &suite.Retry{Plays: 3}}
 			res := runner.RunAll(t.Context(), []*scenario.Case{c}, cfg, 1, runner.Events{})[0]
 			counts := res.Counts()
 			if !counts.Has(tc.want) || counts.ExitCode(outcome.Policy{}) != tc.plain || counts.ExitCode(outcome.Policy{OnlyNew: true}) != tc.onlyNew {
@@ -127,7 +127,7 @@ func TestCrashInChangingPlaces(t *testing.T) {
 		{crashes("one"), crashes("two"), 0},
 		{living(dies("GET Y", "one")), crashes("one", "two"), 1},
 	} {
-		cfg := runner.Config{Oracle: tc.reference, Target: tc.target, Mode: runner.Strict, OnlyNew: true, Again: &suite.Retry{Plays: 3}}
+		cfg := runner.Config{Oracle: tc.reference, Target: tc.target, Mode: verdict.Strict, OnlyNew: true, Again: &suite.Retry{Plays: 3}}
 		res := runner.RunAll(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", twoGets)}, cfg, 1, runner.Events{})[0]
 		if counts := res.Counts(); counts.ExitCode(outcome.Policy{OnlyNew: true}) != tc.exit {
 			t.Errorf("%s: %s; %+v, want exit code %d", res.Verdict, res.Cause, counts, tc.exit)
@@ -139,7 +139,7 @@ func TestCrashInChangingPlaces(t *testing.T) {
 func TestUpdateRepeatsACase(t *testing.T) {
 	t.Parallel()
 	target := living(map[string]string{"GET X": "+once\r\n"}, map[string]string{"GET Y": "+always\r\n"})
-	cfg := runner.Config{Target: target, Mode: runner.Strict, Causes: func(_ *scenario.Case, _ *verdict.Result, st *verdict.Step) []verdict.Cause {
+	cfg := runner.Config{Target: target, Mode: verdict.Strict, Causes: func(_ *scenario.Case, _ *verdict.Result, st *verdict.Step) []verdict.Cause {
 		return []verdict.Cause{{Key: st.Text, Line: st.Line, Known: "new", New: true, Ends: st.Text == "a GET x"}}
 	}}
 	res := runner.RunAll(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", twoGets)}, cfg, 1, runner.Events{})[0]
@@ -156,7 +156,7 @@ func TestFrequentInheritedCrash(t *testing.T) {
 	t.Parallel()
 	const n, repeated = 60, 50
 	target := living(dies("GET X", "renamed"))
-	cfg := runner.Config{Oracle: living(dies("GET X", "one")), Target: target, Mode: runner.Strict, OnlyNew: true, Again: &suite.Retry{Plays: 3}}
+	cfg := runner.Config{Oracle: living(dies("GET X", "one")), Target: target, Mode: verdict.Strict, OnlyNew: true, Again: &suite.Retry{Plays: 3}}
 	cfg.Target = register.New().Target.Watch(target)
 	var counts outcome.Counts
 	for _, res := range runner.RunAll(t.Context(), slices.Repeat([]*scenario.Case{casetest.Parse(t, "x.case", twoGets)}, n), cfg, 1, runner.Events{}) {
@@ -174,7 +174,7 @@ func TestFrozenServerHasHung(t *testing.T) {
 		t.Run(later, func(t *testing.T) {
 			t.Parallel()
 			c := casetest.Parse(t, "x.case", "probe: end\n\nnode a\n----\nok\n\na GET x\n----\n$-1\n\na "+later+"\n----\n")
-			res := runner.Run(t.Context(), c, runner.Config{Target: living(map[string]string{"GET X": "hang", "PING": "hang"}), Mode: runner.Strict})
+			res := runner.Run(t.Context(), c, runner.Config{Target: living(map[string]string{"GET X": "hang", "PING": "hang"}), Mode: verdict.Strict})
 			if len(res.Steps) != 2 || res.Verdict != verdict.Fail || strings.Contains(res.Cause, "hang of a") != hangs {
 				t.Errorf("%s: %s", res.Verdict, res.Cause)
 			}
@@ -189,7 +189,7 @@ func TestCrashDuringTheTrialOfAField(t *testing.T) {
 		return map[string]string{"INFO STATS": "$10\r\na:1\r\nb:" + n + "\r\n\r\n"}
 	}
 	cfg := runner.Config{
-		Oracle: living(stats("1")), Target: living(stats("2"), dies("INFO STATS", "one"), stats("1")), Mode: runner.Strict, OnlyNew: true,
+		Oracle: living(stats("1")), Target: living(stats("2"), dies("INFO STATS", "one"), stats("1")), Mode: verdict.Strict, OnlyNew: true,
 		Probed: &runner.Probed{Reference: new(runner.Probed), Fields: new(noise.Fields)}, Again: &suite.Retry{Plays: 3},
 	}
 	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na INFO stats | a\n----\na:1\n")

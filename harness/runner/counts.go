@@ -9,12 +9,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/observe/counts"
+	"github.com/slotdiff/slotdiff/harness/runner/suite"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/harness/counts"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
 // counting compares the counters of two builds, such as those in INFO, over a whole suite. A counter that differs is a suspect. The result of a case

@@ -5,9 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/runner/execute"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // explainDigests finds the key behind each new difference between two digests of the data, and adds that key with both of its values to the cause.
@@ -57,7 +58,7 @@ func (r *run) differingDigests() map[int]*verdict.Cause {
 		c := &r.res.Causes[i]
 		isNew := c.Known == "" || c.New
 		bothAnswered := strings.HasPrefix(c.Want, "+") && strings.HasPrefix(c.Got, "+")
-		isItsStep := func(st *Reading) bool { return st.Step.Line == c.Line && execute.AsksForDigest(st) }
+		isItsStep := func(st *verb.Reading) bool { return st.Step.Line == c.Line && execute.AsksForDigest(st) }
 		if isNew && bothAnswered && !c.Follows && slices.ContainsFunc(r.c.Steps, isItsStep) {
 			byLine[c.Line] = c
 		}

@@ -5,16 +5,16 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/harness/mask"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/answer/mask"
+	"github.com/slotdiff/slotdiff/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/observe/state"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
+	"github.com/slotdiff/slotdiff/harness/step/plan"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -52,8 +52,8 @@ func (r *run) withoutSnapshot() outcome.Outcome {
 		return outcome.ReferenceStops
 	case r.judge.MissesCommand():
 		return outcome.ReferenceLacks
-	case p.isPair() && r.cfg.Mode != Hardened:
-	case r.cfg.Mode == Hardened,
+	case p.isPair() && r.cfg.Mode != verdict.Hardened:
+	case r.cfg.Mode == verdict.Hardened,
 		b != nil && (b.Builds() || p.common().Lacks&plan.SnapshotNeeds != 0),
 		p != nil && r.plan.NoFailover && !p.Takes(plan.NoFailover):
 		return outcome.OtherSetUp

@@ -12,18 +12,18 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/answer/mask"
 	"github.com/slotdiff/slotdiff/harness/baseline"
-	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/runner/suite"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // reported is a case in which one master suspects another. No step looks at the result.
@@ -123,7 +123,7 @@ func TestSavedFacts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cfg := runner.Config{Oracle: tc.oracle, Target: tc.target, Snapshot: true, Mode: runner.Strict, SkipEnd: true}
+			cfg := runner.Config{Oracle: tc.oracle, Target: tc.target, Snapshot: true, Mode: verdict.Strict, SkipEnd: true}
 			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", reported), cfg)
 			if res.Verdict != tc.want || res.Flaky() != "" {
 				t.Fatalf("%s: %s; flaky: %q", res.Verdict, res.Cause, res.Flaky())
@@ -157,7 +157,7 @@ func TestFinalSnapshot(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			tc.cfg.Mode, tc.cfg.SkipEnd = runner.Strict, true
+			tc.cfg.Mode, tc.cfg.SkipEnd = verdict.Strict, true
 			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", reported), tc.cfg)
 			last := res.Steps[len(res.Steps)-1]
 			if res.Verdict != tc.want || slices.Contains(last.Target.Masks, mask.SnapshotVaries) != tc.masked {
@@ -184,10 +184,10 @@ func TestRareStateOfTheReference(t *testing.T) {
 		want, not outcome.Outcome
 		exit      int
 	}{
-		"the target's state": {"two", outcome.Varies, outcome.Different, verdict.ExitOK},
-		"in a replay":        {"two", outcome.Varies, outcome.Different, verdict.ExitOK},
-		"a third state":      {"three", outcome.Different, outcome.Varies, verdict.ExitDivergence},
-		"no rare state":      {"one", outcome.Different, outcome.Varies, verdict.ExitDivergence},
+		"the target's state": {"two", outcome.Varies, outcome.Different, outcome.ExitOK},
+		"in a replay":        {"two", outcome.Varies, outcome.Different, outcome.ExitOK},
+		"a third state":      {"three", outcome.Different, outcome.Varies, outcome.ExitDifferent},
+		"no rare state":      {"one", outcome.Different, outcome.Varies, outcome.ExitDifferent},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -195,7 +195,7 @@ func TestRareStateOfTheReference(t *testing.T) {
 			cfg := runner.Config{
 				Oracle:   &named{redis, func() string { return map[bool]string{false: "one", true: tc.rare}[starts.Add(1) == rareStart] }},
 				Target:   &named{redis, func() string { return "two" }},
-				Snapshot: true, Mode: runner.Strict, SkipEnd: true, Again: &suite.Retry{Plays: 3},
+				Snapshot: true, Mode: verdict.Strict, SkipEnd: true, Again: &suite.Retry{Plays: 3},
 			}
 			if name == "in a replay" {
 				cfg.Again = nil
@@ -226,7 +226,7 @@ func TestSteadyFactBesideAVaryingOne(t *testing.T) {
 			cfg := runner.Config{
 				Oracle:   &named{node, func() string { return []string{"two", "one"}[starts.Add(1)%2] }},
 				Target:   &forgetful{&named{node, func() string { return cmp.Or(hostname, `""`) }}, func() bool { return true }},
-				Snapshot: true, Mode: runner.Strict, SkipEnd: true,
+				Snapshot: true, Mode: verdict.Strict, SkipEnd: true,
 			}
 			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", reported), cfg)
 			got := res.Steps[len(res.Steps)-1].Target
@@ -255,7 +255,7 @@ func TestNoSnapshotWithoutADirectiveThatShows(t *testing.T) {
 	} {
 		t.Run(tc.directive, func(t *testing.T) {
 			t.Parallel()
-			cfg := runner.Config{Oracle: node, Target: other, Probed: &runner.Probed{Server: tc.server}, Snapshot: true, Mode: runner.Strict, SkipEnd: true}
+			cfg := runner.Config{Oracle: node, Target: other, Probed: &runner.Probed{Server: tc.server}, Snapshot: true, Mode: verdict.Strict, SkipEnd: true}
 			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", "node a "+tc.directive+"\n----\nok\n\na PING\n----\n+PONG\n"), cfg)
 			if res.Verdict != map[bool]verdict.Verdict{true: verdict.Fail, false: verdict.Pass}[tc.snapshot] {
 				t.Errorf("%+v: %s after %d steps: %s", tc, res.Verdict, len(res.Steps), res.Cause)
@@ -278,12 +278,12 @@ func TestAcceptedFactNeedsNoProof(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		b.Bind(node.Identity(), runner.Strict)
+		b.Bind(node.Identity(), verdict.Strict)
 		renamed, outdated := once(), once()
 		target := &named{node, func() string { return map[bool]string{true: "two", false: "one"}[renamed()] }}
 		res := runner.Run(t.Context(), casetest.Parse(t, "x.case", reported), runner.Config{
 			Oracle: &named{node, func() string { return "one" }}, Target: &forgetful{target, func() bool { return forgets && outdated() }},
-			Snapshot: true, Mode: runner.Strict, SkipEnd: true, Causes: b.Causes, Listed: b.ListsAll,
+			Snapshot: true, Mode: verdict.Strict, SkipEnd: true, Causes: b.Causes, Listed: b.ListsAll,
 		})
 		if flaky := res.Flaky(); forgets && !strings.Contains(flaky, "saved current-epoch") || !forgets && (flaky != "" || res.Verdict != verdict.Known) {
 			t.Errorf("forgets: %t; %s: %s; flaky: %q", forgets, res.Verdict, res.Cause, flaky)
@@ -309,7 +309,7 @@ func TestSnapshotOfASubstitute(t *testing.T) {
 			t.Parallel()
 			target := &relabeled{redis, oracle.Identity{Product: "slotnode", How: how}}
 			cfg := runner.Config{
-				Oracle: later, Target: target, Substitute: true, Snapshot: true, Mode: runner.Strict, SkipEnd: true, Proven: runner.Differing("address"),
+				Oracle: later, Target: target, Substitute: true, Snapshot: true, Mode: verdict.Strict, SkipEnd: true, Proven: runner.Differing("address"),
 			}
 			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", "recorded: redis 8.6.3\n\nnode a\n----\nok\n"), cfg)
 			if res.Verdict != want || strings.Contains(res.Changed, "later") != (want == verdict.Pass) {
@@ -321,7 +321,7 @@ func TestSnapshotOfASubstitute(t *testing.T) {
 
 func TestDeniedInvariantsAreCounted(t *testing.T) {
 	t.Parallel()
-	cfg := runner.Config{Target: oracletest.Redis(t), Mode: runner.Strict}
+	cfg := runner.Config{Target: oracletest.Redis(t), Mode: verdict.Strict}
 	for rule, want := range map[string]int{"-role": 1, "-cluster|saveconfig": 1, "-echo": 0} {
 		text := "node a\n----\nok\n\na ACL SETUSER default \"" + rule + "\"\n----\n+OK\n"
 		res := runner.Run(t.Context(), casetest.Parse(t, "x.case", text), cfg)
@@ -334,7 +334,7 @@ func TestDeniedInvariantsAreCounted(t *testing.T) {
 // A node that refuses one probe is checked again after the next step.
 func TestRefusedProbeDoesNotEndTheChecks(t *testing.T) {
 	t.Parallel()
-	cfg := runner.Config{Target: oracletest.Redis(t), Mode: runner.Strict}
+	cfg := runner.Config{Target: oracletest.Redis(t), Mode: verdict.Strict}
 	const text = `node a rename-command="ROLE r" user="default on nopass ~* +@all -ping"
 ----
 ok

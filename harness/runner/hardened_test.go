@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/harness/ledger"
+	"github.com/slotdiff/slotdiff/harness/observe/ledger"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -29,17 +29,17 @@ func TestHardened(t *testing.T) {
 		want               verdict.Verdict
 		reason             string
 	}{
-		{"backed", Hardened, first + second, still, verdict.Known, own},
-		{"the first record is missing", Hardened, second, still, verdict.Fail, contract.ReasonNotAllowlisted},
-		{"the last record is missing", Hardened, first, still, verdict.Fail, contract.ReasonNotAllowlisted},
-		{"no ledger", Hardened, "", still, verdict.Fail, contract.ReasonNotAllowlisted},
-		{"torn", Hardened, first + second[:20], still, verdict.Fail, contract.ReasonNotAllowlisted},
-		{"no allowed class", Hardened, strings.ReplaceAll(strings.ReplaceAll(first+second, "MetadataSanitization", "Whim"), "ResourceClamp", "Whim"), still, verdict.Fail, contract.ReasonNotAllowlisted},
-		{"nothing differs", Hardened, first + second, same, verdict.Pass, ""},
-		{"nothing differs, and a record is missing", Hardened, first, same, verdict.Fail, contract.ReasonNotAllowlisted},
-		{"data", Hardened, first + second, map[string]string{"CLUSTER BUMPEPOCH": "+BUMPED 0\r\n", "GET FOO": "$1\r\nx\r\n"}, verdict.Fail, contract.ReasonNotAllowlisted},
-		{"closed without a reply", Hardened, first + second, map[string]string{"CLUSTER BUMPEPOCH": "close"}, verdict.Fail, contract.ReasonNotAllowlisted},
-		{"strict mode", Strict, first + second, still, verdict.Fail, own},
+		{"backed", verdict.Hardened, first + second, still, verdict.Known, own},
+		{"the first record is missing", verdict.Hardened, second, still, verdict.Fail, contract.ReasonNotAllowlisted},
+		{"the last record is missing", verdict.Hardened, first, still, verdict.Fail, contract.ReasonNotAllowlisted},
+		{"no ledger", verdict.Hardened, "", still, verdict.Fail, contract.ReasonNotAllowlisted},
+		{"torn", verdict.Hardened, first + second[:20], still, verdict.Fail, contract.ReasonNotAllowlisted},
+		{"no allowed class", verdict.Hardened, strings.ReplaceAll(strings.ReplaceAll(first+second, "MetadataSanitization", "Whim"), "ResourceClamp", "Whim"), still, verdict.Fail, contract.ReasonNotAllowlisted},
+		{"nothing differs", verdict.Hardened, first + second, same, verdict.Pass, ""},
+		{"nothing differs, and a record is missing", verdict.Hardened, first, same, verdict.Fail, contract.ReasonNotAllowlisted},
+		{"data", verdict.Hardened, first + second, map[string]string{"CLUSTER BUMPEPOCH": "+BUMPED 0\r\n", "GET FOO": "$1\r\nx\r\n"}, verdict.Fail, contract.ReasonNotAllowlisted},
+		{"closed without a reply", verdict.Hardened, first + second, map[string]string{"CLUSTER BUMPEPOCH": "close"}, verdict.Fail, contract.ReasonNotAllowlisted},
+		{"strict mode", verdict.Strict, first + second, still, verdict.Fail, own},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()

@@ -6,11 +6,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/panel"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/witness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // The server of a built-in baseline has no answer in the second cell. Any reply passes there and is counted, but nothing else does.
@@ -35,7 +35,7 @@ func TestCellThatABaselineHasNoAnswerFor(t *testing.T) {
 		"a crash in that cell":    {right, "die", verdict.Fail, 0},
 	} {
 		target := faketest.New(map[string]string{"ECHO FIRST": row.first, "ECHO SECOND": row.second})
-		res := runner.Run(t.Context(), c, runner.Config{Target: target, Mode: runner.Strict, SkipEnd: true, Like: like})
+		res := runner.Run(t.Context(), c, runner.Config{Target: target, Mode: verdict.Strict, SkipEnd: true, Like: like})
 		if res.Verdict != row.want || len(res.Grids) == 0 || res.Grids[0].Cells[outcome.Held] != row.held {
 			t.Errorf("%s: %s (%s), with the cells %+v", name, res.Verdict, res.Cause, res.Grids)
 		}

@@ -13,15 +13,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/catalog"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/harness/catalog"
-	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/fuzztest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -85,7 +85,7 @@ func TestLostPushIsADifference(t *testing.T) {
 			})
 			ctx, stop := slowdown.Watch(t.Context())
 			defer stop()
-			res := runner.Run(ctx, cases[0], runner.Config{Target: target, Mode: runner.Strict, SkipEnd: true})
+			res := runner.Run(ctx, cases[0], runner.Config{Target: target, Mode: verdict.Strict, SkipEnd: true})
 			last := res.Steps[len(res.Steps)-1].Target
 			if res.Verdict != want || last.Fault != nil || want == verdict.Fail && !slices.Equal(last.Lines, []string{"nothing"}) {
 				t.Errorf("%s: %s", res.Verdict, res.Cause)

@@ -3,7 +3,7 @@ package runner
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // Many tests spend seconds on repeated plays and hardly use the processor.

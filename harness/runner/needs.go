@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/runner/compare"
+	"github.com/slotdiff/slotdiff/harness/runner/execute"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/step/plan"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/answer/noise"
+	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/noise"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
 // maskBuilds hides what may differ between any two builds, such as their versions.

@@ -3,17 +3,17 @@ package runner
 import (
 	"context"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/answer/noise"
+	"github.com/slotdiff/slotdiff/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/observe/counts"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/observe/topology"
+	"github.com/slotdiff/slotdiff/harness/runner/execute"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/counts"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/noise"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/topology"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

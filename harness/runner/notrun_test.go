@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
@@ -136,7 +136,7 @@ func TestRefusedPingNeedsAReason(t *testing.T) {
 		{"replica-serve-stale-data=no", "-BUSY with a script", verdict.Fail},
 		{"replica-serve-stale-data=no", "-LATER", verdict.Fail},
 	} {
-		cfg := Config{Target: faketest.New(map[string]string{"PING": tc.reply + "\r\n"}), Probed: new(Probed), Mode: Strict}
+		cfg := Config{Target: faketest.New(map[string]string{"PING": tc.reply + "\r\n"}), Probed: new(Probed), Mode: verdict.Strict}
 		res := Run(t.Context(), parseCase(t, "node a "+tc.directive+"\n----\nok\n"), cfg)
 		denied := res.Counts().Facts[outcome.Denied] == 1
 		if res.Verdict != tc.want || denied != (tc.want == verdict.Pass) || denied == strings.Contains(res.Cause, "PING is refused: "+tc.reply) {

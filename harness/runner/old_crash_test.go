@@ -5,10 +5,11 @@ package runner_test
 import (
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // The first case crashes both builds. The second does so with the same signature, the target always and the reference now and then.
@@ -19,7 +20,7 @@ func TestOldCrashExcusesNoHigherRate(t *testing.T) {
 	reference, failures := living(old, old, old, old, both), register.New()
 	reference.cycle = true
 	cfg := runner.Config{
-		Oracle: failures.Reference.Watch(reference), Target: failures.Target.Watch(living(both)), Mode: runner.Strict, OnlyNew: true,
+		Oracle: failures.Reference.Watch(reference), Target: failures.Target.Watch(living(both)), Mode: verdict.Strict, OnlyNew: true,
 	}
 	for i, want := range []outcome.Outcome{outcome.Inherited, outcome.Different} {
 		c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na GET "+"xy"[i:i+1]+"\n----\n$-1\n")

@@ -10,9 +10,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // overdue has a script that runs for as many seconds as maxclients exceeds 100.
@@ -45,7 +45,7 @@ func TestOverdueScript(t *testing.T) {
 	} {
 		t.Run(string(want), func(t *testing.T) {
 			t.Parallel()
-			cfg.Mode, cfg.Explore, cfg.Patience, cfg.SkipEnd = runner.Strict, true, 10*time.Second, true
+			cfg.Mode, cfg.Explore, cfg.Patience, cfg.SkipEnd = verdict.Strict, true, 10*time.Second, true
 			if res := runner.Run(t.Context(), casetest.Parse(t, "x.case", overdue), cfg); res.Verdict != want {
 				t.Errorf("%s: %s", res.Verdict, res.Cause)
 			}

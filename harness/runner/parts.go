@@ -3,14 +3,13 @@ package runner
 import (
 	"context"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/build"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/runner/compare"
+	"github.com/slotdiff/slotdiff/harness/runner/execute"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
+	"github.com/slotdiff/slotdiff/harness/step/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -21,7 +20,7 @@ import (
 func (r *run) side(role verdict.Source, d oracle.Driver) execute.SideConfig {
 	side, probed := execute.SideConfig{Role: role, Driver: d, Dialect: r.cfg.dialectOf(d)}, r.cfg.Probed
 	if role == verdict.Target {
-		side.Hardened, side.Lie = r.cfg.Mode == Hardened, r.cfg.Lie
+		side.Hardened, side.Lie = r.cfg.Mode == verdict.Hardened, r.cfg.Lie
 	} else if side.Trusted = r.cfg.Target != nil && r.cfg.trusts(r.c.Case, d); probed != nil {
 		probed = probed.Reference
 	}
@@ -37,7 +36,7 @@ func (r *run) side(role verdict.Source, d oracle.Driver) execute.SideConfig {
 	if r.cfg.retry && r.cfg.referenceKind() != refkind.OtherBuild {
 		waits, failures = new(execute.WaitRecord), nil
 	}
-	r.builders[role] = build.New(r.plan, method, build.Target{Server: probed.Server, Hook: hook, Failures: failures})
+	r.builders[role] = execute.NewSubstitute(r.plan, method, execute.SubstituteTarget{Server: probed.Server, Hook: hook, Failures: failures})
 	side.Server, side.Builder, side.Waits = probed.Server, r.builders[role], waits
 	if method != plan.WithHook {
 		side.Server.Missing |= probed.Late
@@ -79,7 +78,7 @@ func (r *run) comparison() compare.Config {
 	if cfg.probedTarget() {
 		out.Plan, out.Accept = r.plan, cfg.Probed.accept
 	}
-	if cfg.Mode == Hardened {
+	if cfg.Mode == verdict.Hardened {
 		out.Defense = func() string { return r.sides.Defense() } // a closure, because r.sides does not exist yet
 	}
 	return out

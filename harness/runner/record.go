@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/witness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -50,7 +50,7 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 		switch answer, reached := answers[st.Step.Line]; {
 		case reached && slices.Equal(answer, st.Step.Expect):
 			delete(answers, st.Step.Line) // keep the block: rewriting it would outdate other servers' recorded answers
-		case reached && HasCondition(st.Step):
+		case reached && verb.HasCondition(st.Step):
 			return nil, res, fmt.Errorf("%s:%d: %s does not meet the condition of this %s step, so nothing was recorded: its answer %s; "+
 				"correct the expected block, or delete it to record the answer",
 				path, st.Step.Line, strings.ToUpper(id.Product[:1])+id.Product[1:], st.Step.Actor, judge.FirstDifference(st.Step.Expect, answer))
@@ -85,25 +85,6 @@ func HasBehaviorOf(c *scenario.Case, id oracle.Identity) bool {
 	return product == "" || product == id.Product && (version == "" || oracle.CompareVersions(id.Version, version) >= 0)
 }
 
-// HasCondition reports whether a step polls until it gets its expected block, as wait does. That block is the step's condition, so recording does not
-// replace it.
-func HasCondition(s *scenario.Step) bool {
-	return (s.Conditional() || s.Actor == verb.AgreeName) && s.Expect != nil
-}
-
-// RecordAnswers is [RecordUpTo] for callers that want all answers of a case or none. If a case has none, done receives the reason in its argument
-// without.
-func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Driver, seed uint64, parallel int,
-	done func(i int, answers map[int][]string, without string),
-) error {
-	return RecordUpTo(ctx, cases, Config{Oracle: server, Seed: seed}, parallel, func(i int, answers map[int][]string, end panel.End) {
-		if end.Step != 0 {
-			answers = nil
-		}
-		done(i, answers, end.Reason)
-	})
-}
-
 // RecordUpTo runs cases on two instances of cfg.Oracle, which is not the server that they were recorded from. For each case it calls done with the
 // case's index, the answers by line, and the step at which the answers end: the server may fail, lack what the rest needs, or disagree with itself. A
 // case that an earlier recording has marked as varying is tried again in full. RecordUpTo rejects the bundled node.
@@ -113,7 +94,7 @@ func RecordUpTo(ctx context.Context, cases []*scenario.Case, cfg Config, paralle
 	if id := cfg.Oracle.Identity(); id.How == oracle.Recorded || feature.IsBundled(id) {
 		return fmt.Errorf("cannot record answers from %s; use a live server other than the bundled node", id)
 	}
-	cfg.Target, cfg.Mode, cfg.Again = cfg.Oracle, Strict, nil
+	cfg.Target, cfg.Mode, cfg.Again = cfg.Oracle, verdict.Strict, nil
 	results := RunForRecording(ctx, cases, cfg, parallel)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -130,15 +111,6 @@ func RecordUpTo(ctx context.Context, cases []*scenario.Case, cfg Config, paralle
 		done(i, answers, end)
 	}
 	return nil
-}
-
-// Witness is the old name of [RecordAnswers].
-//
-// Deprecated: Use RecordAnswers.
-func Witness(ctx context.Context, cases []*scenario.Case, server oracle.Driver, seed uint64, parallel int,
-	done func(i int, answers map[int][]string, without string),
-) error {
-	return RecordAnswers(ctx, cases, server, seed, parallel, done)
 }
 
 // EndOf returns where the recording of a case must end: the first step for which the result has no answer that can be recorded, and why. It is zero

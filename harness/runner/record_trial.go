@@ -5,10 +5,11 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/resources"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	internalparallel "github.com/slotdiff/slotdiff/internal/parallel"
+	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
 // RunForRecording is [RunAll] for results that go into a recording. If a case ends early in a way that a busy machine could cause, the judge must
@@ -24,7 +25,7 @@ func RunForRecording(ctx context.Context, cases []*scenario.Case, cfg Config, pa
 	}
 	results := RunAll(ctx, cases, cfg, parallel, Events{})
 	trials := min(parallel/sampleRuns, 4*resources.CPUs())
-	judge.Repeat(ctx, len(cases), trials, func(i int) (done struct{}) {
+	internalparallel.Repeat(ctx, len(cases), trials, func(i int) (done struct{}) {
 		if marked[i] || EndOf(cases[i], results[i]).MayBeNoise() {
 			results[i] = confirmEnd(ctx, cases[i], cfg, results[i], min(parallel, sampleRuns))
 		}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/witness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -81,7 +81,7 @@ func TestOverrideCoversOneAnswer(t *testing.T) {
 	} {
 		c := parseCase(t, twoCommands)
 		c.Overrides = map[int]string{2: "random"}
-		res := Run(t.Context(), c, Config{Target: faketest.New(map[string]string{"GET X": tc.x, "GET Y": tc.y}), Mode: Strict, SkipEnd: true})
+		res := Run(t.Context(), c, Config{Target: faketest.New(map[string]string{"GET X": tc.x, "GET Y": tc.y}), Mode: verdict.Strict, SkipEnd: true})
 		if n := res.Counts().Steps[outcome.Overridden]; res.Verdict != tc.want || n != tc.overridden {
 			t.Errorf("%+v: %s (%s), with %d overrides", tc, res.Verdict, res.Cause, n)
 		}

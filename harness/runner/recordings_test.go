@@ -10,10 +10,10 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/panel"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/harness/witness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 const twoCommands = "node a\n----\nok\n\na GET x\n----\n:1\n\na GET y\n----\n:1\n"
@@ -36,7 +36,7 @@ func TestReferenceWithoutACommand(t *testing.T) {
 		x, y string
 		want verdict.Verdict
 	}{{unknown, ":1", verdict.Skip}, {":1", ":2", verdict.Skip}, {unknown, ":2", verdict.Fail}} {
-		cfg := Config{Target: answering(tc.x, tc.y), Mode: Strict, SkipEnd: true}
+		cfg := Config{Target: answering(tc.x, tc.y), Mode: verdict.Strict, SkipEnd: true}
 		recorded := Run(t.Context(), laid, cfg)
 		cfg.Oracle = live
 		for _, res := range []*verdict.Result{recorded, Run(t.Context(), parseCase(t, twoCommands), cfg)} {
@@ -56,7 +56,7 @@ func TestAnyReference(t *testing.T) {
 		}
 	}
 	run := func(x, y string) *verdict.Result {
-		return Run(t.Context(), parseCase(t, twoCommands), Config{Target: answering(x, y), Any: recordings, Mode: Strict, SkipEnd: true})
+		return Run(t.Context(), parseCase(t, twoCommands), Config{Target: answering(x, y), Any: recordings, Mode: verdict.Strict, SkipEnd: true})
 	}
 	if res := run(":2", ":2"); res.Verdict != verdict.Pass || !slices.Equal(res.Agreeing, []string{"valkey 9.1.2"}) {
 		t.Errorf("Valkey's answers: %s (%s), as %q", res.Verdict, res.Cause, res.Agreeing)
@@ -74,7 +74,7 @@ func TestPartialRecording(t *testing.T) {
 	c := parseCase(t, twoCommands)
 	c.Unrecorded, c.UnrecordedFrom, c.Inconsistent = panel.Inconsistent, 3, true
 	for x, want := range map[string]verdict.Verdict{":1": verdict.Skip, ":2": verdict.Fail} {
-		if res := Run(t.Context(), c, Config{Target: answering(x, ":9"), Mode: Strict}); res.Verdict != want {
+		if res := Run(t.Context(), c, Config{Target: answering(x, ":9"), Mode: verdict.Strict}); res.Verdict != want {
 			t.Errorf("%s: %s (%s), want %s", x, res.Verdict, res.Cause, want)
 		}
 	}
@@ -110,7 +110,7 @@ func TestOtherProcessor(t *testing.T) {
 	for machine, want := range map[string]verdict.Verdict{"x86_64": verdict.Fail, "aarch64": verdict.Skip} {
 		info := "os:Linux 6.1.0 " + machine + "\r\n"
 		d := faketest.New(map[string]string{"GET X": ":2\r\n", "INFO SERVER": fmt.Sprintf("$%d\r\n%s\r\n", len(info), info)})
-		if res := Run(t.Context(), casetest.Parse(t, "x.case", "needs: x86\n\n"+twoCommands), Config{Target: d, Mode: Strict}); res.Verdict != want {
+		if res := Run(t.Context(), casetest.Parse(t, "x.case", "needs: x86\n\n"+twoCommands), Config{Target: d, Mode: verdict.Strict}); res.Verdict != want {
 			t.Errorf("%s: %s (%s), want %s", machine, res.Verdict, res.Cause, want)
 		}
 	}

@@ -3,11 +3,10 @@ package runner
 import (
 	"context"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -74,12 +73,4 @@ func (r *run) referenceLacks() feature.Set {
 		return 0
 	}
 	return r.plan.Needs & r.cfg.ReferenceLacks
-}
-
-// SameDespiteDialect reports whether two answers are equal, apart from what Redis and Valkey write differently into every packet.
-func SameDespiteDialect(a, b []string) bool { return compare.SameDespiteDialect(a, b) }
-
-// RedisBugRemark says how a server's failure in a case relates to the known bug of Redis that the case triggers. It is empty if there is none.
-func RedisBugRemark(c *scenario.Case, step *verdict.Step, f *verdict.Fault) string {
-	return compare.RedisBugRemark(c, step, f)
 }

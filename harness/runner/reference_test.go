@@ -1,14 +1,12 @@
 package runner
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -86,36 +84,6 @@ type versioned struct {
 }
 
 func (v versioned) Identity() oracle.Identity { return v.id }
-
-// An answer set comes from two instances that agree, and never from the bundled node.
-func TestRecordAnswers(t *testing.T) {
-	longtest.Slow(t)
-	t.Parallel()
-	const text = "node a\n----\nok\n\na GET x\n----\n\"recorded\"\n"
-	record := func(d oracle.Driver) (answers map[int][]string, without string, err error) {
-		err = RecordAnswers(t.Context(), []*scenario.Case{parseCase(t, text)}, d, 1, 1, func(_ int, a map[int][]string, w string) { answers, without = a, w })
-		return answers, without, err
-	}
-	valkey := faketest.New(map[string]string{"GET X": "$5\r\nother\r\n"})
-	valkey.Product = "valkey"
-	answers, without, err := record(valkey)
-	st := parseCase(t, text).Sections[0].Steps[1]
-	if err != nil || without != "" || !slices.Equal(answers[st.Line], []string{`"other"`}) {
-		t.Errorf("%v, %s, %v", answers, without, err)
-	}
-	valkey.Answers["GET X"] = "die"
-	if answers, without, err := record(valkey); err != nil || answers != nil || !strings.HasPrefix(without, "crash of a") {
-		t.Errorf("a crash: %v, %s, %v", answers, without, err)
-	}
-	own := versioned{valkey, oracle.Identity{Product: "redis", Version: "8.0.1", How: oracle.Command, BuildID: "slotnode"}}
-	if _, _, err := record(own); err == nil {
-		t.Error("our own node is recorded")
-	}
-	own.id.Version = "8.6.3"
-	if _, _, err := Record(t.Context(), "x.case", []byte(text), own, 1); err == nil || !strings.Contains(err.Error(), "are recorded from real servers, not from") {
-		t.Errorf("our own node is recorded into a case: %v", err)
-	}
-}
 
 // Both sides get the same commands unless the oracle is the Redis that the cases were recorded from.
 func TestOnlyRedisIsTrusted(t *testing.T) {

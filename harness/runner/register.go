@@ -3,10 +3,10 @@ package runner
 import (
 	"context"
 
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -19,7 +19,7 @@ func (r *run) input() register.Input {
 		File: func() (string, []byte) { return "repro" + scenario.Ext, text },
 		Repeat: func(ctx context.Context, d oracle.Driver) {
 			cfg := Config{
-				Target: d, Seed: first.Seed, Mode: Strict, Explore: first.Explore, Unrecorded: first.Unrecorded,
+				Target: d, Seed: first.Seed, Mode: verdict.Strict, Explore: first.Explore, Unrecorded: first.Unrecorded,
 				leftOut: first.leftOut, survivesOnly: true,
 			}.against(first.referenceKind())
 			if d == first.Target || first.Probed != nil && first.Probed.Reference != nil {

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/relay"
-	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/peer/relay"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -19,41 +19,41 @@ func TestReleasedStepTypes(t *testing.T) {
 		lines []string
 	)
 	const d = time.Second
-	packet := runner.Packet{Type: word, Fields: words, Lines: lines}
-	awaited := runner.Awaited{Type: new(bus.Type), Link: word, Within: d, With: word, Show: ""}
-	question := runner.Question{Words: words, Fields: lines}
-	send := runner.Send{Commands: [][]scenario.Word{words}}
-	v := &runner.Verb{Name: "", Where: runner.Where(""), Usage: "", Doc: ""}
-	_ = runner.Sent{Step: new(scenario.Step), Puppet: "", Frame: []byte{}}
-	for _, op := range []runner.Op{
-		&runner.StartNode{Name: "", FromOracle: false, Directives: []runner.Directive{{Key: "", Value: word}}, Lines: lines},
-		&runner.Command{Words: words, Fields: lines},
+	packet := verb.Packet{Type: word, Fields: words, Lines: lines}
+	awaited := verb.Awaited{Type: new(bus.Type), Link: word, Within: d, With: word, Show: ""}
+	question := verb.Question{Words: words, Fields: lines}
+	send := verb.Send{Commands: [][]scenario.Word{words}}
+	v := &verb.Verb{Name: "", Where: verb.Where(""), Usage: "", Doc: ""}
+	_ = verb.Sent{Step: new(scenario.Step), Puppet: "", Frame: []byte{}}
+	for _, op := range []verb.Op{
+		&verb.StartNode{Name: "", FromOracle: false, Directives: []verb.Directive{{Key: "", Value: word}}, Lines: lines},
+		&verb.Command{Words: words, Fields: lines},
 		&send,
-		&runner.Recv{Count: 1, Within: d},
-		&runner.StartPuppet{Name: "", Fields: words},
-		&runner.Set{Fields: words},
-		&runner.Dial{To: "", Link: word},
-		&runner.SendPacket{Packet: packet, Link: word, Cuts: []int{}, Times: 1},
-		&runner.RecvPacket{Awaited: awaited},
-		&runner.Reply{Awaited: awaited, Packet: packet},
-		&runner.Fence{Node: "", Link: word, Within: d},
-		&runner.CloseLink{Link: word},
-		&runner.Listen{},
-		&runner.Accept{Within: d},
-		&runner.ClientRecv{Count: 1, Within: d, With: word},
-		&runner.ClientSend{Send: send},
-		&runner.ClientAnswer{Text: word},
-		&runner.ClientClose{},
-		&runner.Wait{Node: "", Conn: "", For: d, Question: question},
-		&runner.Agree{Nodes: lines, Within: d, Question: question},
-		&runner.Snapshot{Node: ""},
-		&runner.Kill{Node: ""},
-		&runner.Restart{Node: "", Other: false},
-		&runner.Pause{Node: ""},
-		&runner.Resume{Node: ""},
-		&runner.Partition{From: "", To: lines, Both: true, How: relay.Reset, By: d},
+		&verb.Recv{Count: 1, Within: d},
+		&verb.StartPuppet{Name: "", Fields: words},
+		&verb.Set{Fields: words},
+		&verb.Dial{To: "", Link: word},
+		&verb.SendPacket{Packet: packet, Link: word, Cuts: []int{}, Times: 1},
+		&verb.RecvPacket{Awaited: awaited},
+		&verb.Reply{Awaited: awaited, Packet: packet},
+		&verb.Fence{Node: "", Link: word, Within: d},
+		&verb.CloseLink{Link: word},
+		&verb.Listen{},
+		&verb.Accept{Within: d},
+		&verb.ClientRecv{Count: 1, Within: d, With: word},
+		&verb.ClientSend{Send: send},
+		&verb.ClientAnswer{Text: word},
+		&verb.ClientClose{},
+		&verb.Wait{Node: "", Conn: "", For: d, Question: question},
+		&verb.Agree{Nodes: lines, Within: d, Question: question},
+		&verb.Snapshot{Node: ""},
+		&verb.Kill{Node: ""},
+		&verb.Restart{Node: "", Other: false},
+		&verb.Pause{Node: ""},
+		&verb.Resume{Node: ""},
+		&verb.Partition{From: "", To: lines, Both: true, How: relay.Reset, By: d},
 	} {
-		st := runner.Reading{Step: new(scenario.Step), Actor: "a", Conn: "", Verb: v, Op: op, Err: nil}
+		st := verb.Reading{Step: new(scenario.Step), Actor: "a", Conn: "", Verb: v, Op: op, Err: nil}
 		if st.Fixed() != 0 || !st.Mentions("a") {
 			t.Errorf("%T: %d fixed words, mentions its actor: %v", op, st.Fixed(), st.Mentions("a"))
 		}

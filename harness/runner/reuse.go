@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/step/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // withBarrier starts servers that have one setting changed, and counts them.
@@ -54,7 +54,7 @@ a CONFIG GET cluster-*-barrier
 		fresh := &withBarrier{Driver: server, barrier: "1"}
 		res := runner.Run(t.Context(), c, runner.Config{
 			Oracle: fresh, Reused: &withBarrier{Driver: server, barrier: tt.reused}, Target: &withBarrier{Driver: server, barrier: tt.target},
-			Mode: runner.Strict, TrustRecording: true, SkipEnd: true,
+			Mode: verdict.Strict, TrustRecording: true, SkipEnd: true,
 		})
 		if res.Verdict != tt.want || fresh.starts != tt.freshStarts {
 			t.Errorf("%+v: got %s (%s) with %d fresh starts", tt, res.Verdict, res.Cause, fresh.starts)

@@ -1,9 +1,9 @@
-// Package runner (not meant for import) runs a case on the reference and the target in lockstep. Both sides execute each step at the same
+// Package runner runs a case on the reference and the target in lockstep. Both sides execute each step at the same
 // time, their answers are folded, masked and compared, and the next step starts when both are done. To fold is to replace ids, addresses and
 // ports with symbolic names such as $a.id.
 //
-// This package decides whether and how often a case runs, and leads the case through the packages in runner/internal: verb parses it, plan derives
-// what it needs, build gives a target its topology, execute runs the steps, and compare gives the answers a first verdict.
+// This package decides whether and how often a case runs, and leads the case through four packages: verb parses it, plan derives
+// what it needs, execute runs the steps, and compare gives the answers a first verdict.
 //
 // It uses servers only through the interfaces of package oracle, and peers only through package puppet. It has no notion of a right answer
 // other than the oracle's, live or recorded.
@@ -18,22 +18,21 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/build"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/names"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/observe/state"
+	"github.com/slotdiff/slotdiff/harness/runner/compare"
+	"github.com/slotdiff/slotdiff/harness/runner/execute"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
+	"github.com/slotdiff/slotdiff/harness/step/names"
+	"github.com/slotdiff/slotdiff/harness/step/plan"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
-	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -59,11 +58,11 @@ func prepare(source *scenario.Case, cfg Config) prepared {
 type run struct {
 	prepared
 	cfg      Config
-	foreign  bool                              // the case's recorded answers need not hold for this oracle
-	builders map[verdict.Source]*build.Builder // set up the topology; only for sides that were probed
-	missing  feature.Set                       // what the case needs and a side lacks
-	setUp    []execute.SideConfig              // the configuration of each side; the oracle's first, if there is one
-	sides    *execute.Lockstep                 // nil until the case is known to run
+	foreign  bool                                   // the case's recorded answers need not hold for this oracle
+	builders map[verdict.Source]*execute.Substitute // set up the topology; only for sides that were probed
+	missing  feature.Set                            // what the case needs and a side lacks
+	setUp    []execute.SideConfig                   // the configuration of each side; the oracle's first, if there is one
+	sides    *execute.Lockstep                      // nil until the case is known to run
 	judge    *compare.Judge
 	facts    *state.Comparison // the comparison of the last snapshot of all nodes
 	res      *verdict.Result
@@ -83,7 +82,7 @@ func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 	if (c.Header.TargetOnly || c.Header.OwnAnswers) && cfg.Target != nil || cfg.byRecording(c) {
 		cfg.Oracle, cfg.Reused = nil, nil
 	}
-	if NeedsTLS(c) {
+	if verb.NeedsTLS(c) {
 		ctx, cfg.Reused = transport.With(ctx, transport.Trusted()), nil
 	}
 	if cfg.tls = transport.In(ctx); cfg.tls != nil {
@@ -128,7 +127,7 @@ func mayBeTiming(r *verdict.Result) bool {
 func newRun(p prepared, cfg Config) *run {
 	c := p.c.Case
 	foreign := !cfg.Explore && cfg.Target != nil && isForeign(c, cfg.Oracle) || cfg.referenceKind() == refkind.OtherBuild && cfg.Oracle != nil
-	r := &run{prepared: p, cfg: cfg, foreign: foreign, builders: map[verdict.Source]*build.Builder{}, res: &verdict.Result{
+	r := &run{prepared: p, cfg: cfg, foreign: foreign, builders: map[verdict.Source]*execute.Substitute{}, res: &verdict.Result{
 		Case: c.Name(), Scenario: cmp.Or(c.Header.Scenario, contract.NoScenario), Contract: c.Header.Contract,
 		Mode: cfg.Mode, Seed: cfg.Seed, Started: time.Now(), CaseText: scenario.Format(c),
 		Sides: map[verdict.Source]*verdict.Side{}, Planned: len(p.c.Steps),
@@ -231,15 +230,15 @@ func (r *run) runSteps(ctx context.Context) {
 }
 
 // step runs a step of the case.
-func (r *run) step(ctx context.Context, phase string, st *Reading) (*verdict.Step, compare.Observed) {
-	if verb.Has[*FullSnapshot](st) && !r.c.Header.TargetOnly {
+func (r *run) step(ctx context.Context, phase string, st *verb.Reading) (*verdict.Step, compare.Observed) {
+	if verb.Has[*verb.FullSnapshot](st) && !r.c.Header.TargetOnly {
 		return r.fullSnapshot(ctx, phase, st)
 	}
 	return r.lockstep(ctx, phase, st)
 }
 
 // lockstep runs one step on all sides at once. It returns the step with each side's answer and the wanted answer, and what else was observed.
-func (r *run) lockstep(ctx context.Context, phase string, st *Reading) (*verdict.Step, compare.Observed) {
+func (r *run) lockstep(ctx context.Context, phase string, st *verb.Reading) (*verdict.Step, compare.Observed) {
 	step, remarks := r.sides.Step(ctx, phase, st)
 	seen := compare.Observed{Unreadable: remarks.Unreadable, Impossible: remarks.Impossible, LastLogLine: remarks.LastLogLine, Needs: remarks.Needs}
 	if remarks.Replaced {
@@ -276,7 +275,7 @@ func (r *run) skip(why string, reason outcome.Outcome) *verdict.Result {
 	return r.finish()
 }
 
-// finish fills in the duration, digest, reason code and accepted differences.
+// finish fills in the duration, digest and reason code.
 func (r *run) finish() *verdict.Result {
 	res := r.res
 	res.Duration = time.Since(res.Started)
@@ -284,9 +283,6 @@ func (r *run) finish() *verdict.Result {
 	r.judge.Finish()
 	r.addGrids()
 	r.score()
-	if r.cfg.Known != nil && r.cfg.Target != nil {
-		judge.AcceptKnown(res, func() (string, bool) { return r.cfg.Known(r.c.Case, r.cfg.Target.Identity(), r.cfg.Mode) })
-	}
 	return res
 }
 

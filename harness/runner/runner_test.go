@@ -10,10 +10,10 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 const header = "# A test.\n\n" + casetest.RedirectHeader + "deadline: 20s\n\n"
@@ -26,7 +26,7 @@ func parseCase(t *testing.T, steps string) *scenario.Case {
 // runAlone runs steps on a target, against their expected blocks.
 func runAlone(t *testing.T, target oracle.Driver, steps string) *verdict.Result {
 	t.Helper()
-	return Run(t.Context(), parseCase(t, steps), Config{Target: target, Seed: 1, Mode: Strict})
+	return Run(t.Context(), parseCase(t, steps), Config{Target: target, Seed: 1, Mode: verdict.Strict})
 }
 
 // wantResult checks the verdict, and that the explanation contains cause.

@@ -5,17 +5,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
+	"github.com/slotdiff/slotdiff/harness/step/plan"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/panel"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
-	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/scorecard"
+	"github.com/slotdiff/slotdiff/harness/witness/panel"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // This file counts the answers of a case for the compatibility table. Nothing that the target does may take an answer out of the count: an answer that
@@ -64,7 +64,7 @@ func (r *run) score() {
 func (r *run) scoreSteps() (end *verdict.Step) {
 	for i := range r.res.Steps {
 		step := &r.res.Steps[i]
-		at, found := slices.BinarySearchFunc(r.c.Steps, step.Line, func(st *Reading, line int) int { return st.Step.Line - line })
+		at, found := slices.BinarySearchFunc(r.c.Steps, step.Line, func(st *verb.Reading, line int) int { return st.Step.Line - line })
 		switch {
 		case end != nil || !found || step.Target == nil:
 			step.Score = nil
@@ -89,7 +89,7 @@ func (r *run) hasPassed(step *verdict.Step) bool {
 }
 
 // lacksFor returns the features of a step's conditions that the target lacks, and whether the step would run if it had them.
-func (r *run) lacksFor(st *Reading) (lacks feature.Set, applies bool) {
+func (r *run) lacksFor(st *verb.Reading) (lacks feature.Set, applies bool) {
 	for i, c := range st.Step.Conds {
 		_, f, _ := verb.ParseNeed(c.Name) // Check has rejected an unknown name
 		switch {
@@ -105,7 +105,7 @@ func (r *run) lacksFor(st *Reading) (lacks feature.Set, applies bool) {
 }
 
 // planned returns how many answers a step would add to each row of the compatibility table, judging by the step's expected block.
-func (r *run) planned(sheet *matrix.Sheet, st *Reading) map[string]int {
+func (r *run) planned(sheet *matrix.Sheet, st *verb.Reading) map[string]int {
 	counts := map[string]int{}
 	if verb.Has[*verb.Row](st) && !matrix.Missing(st.Step.Expect) {
 		cells := sheet.Cells(st.Step.Line)
@@ -122,7 +122,7 @@ func (r *run) planned(sheet *matrix.Sheet, st *Reading) map[string]int {
 }
 
 // scoreUnreached counts the answers of a step that the target has not got to, and notes if its command is part of a missing feature.
-func (r *run) scoreUnreached(to *outcome.Answers, sheet *matrix.Sheet, st *Reading) {
+func (r *run) scoreUnreached(to *outcome.Answers, sheet *matrix.Sheet, st *verb.Reading) {
 	for name, n := range r.planned(sheet, st) {
 		to.Add(name, outcome.Score{Unreached: n})
 	}
@@ -152,17 +152,17 @@ func rowFor(command string, want []string) string {
 
 // onlyPrepares reports whether a step is set-up, which hundreds of cases repeat, or may not have run as written because the topology was built in
 // another way.
-func (r *run) onlyPrepares(st *Reading) bool {
+func (r *run) onlyPrepares(st *verb.Reading) bool {
 	step := r.plan.Of(st)
 	return step.Setup || step.Role != plan.RoleNone && r.builders[verdict.Target].Builds()
 }
 
 // request returns the one command that a step shows the answer to, or nil.
-func (r *run) request(st *Reading) []scenario.Word {
+func (r *run) request(st *verb.Reading) []scenario.Word {
 	if q := verb.QuestionOf(st.Op); q != nil && q.View == "" {
 		return q.Words
 	}
-	if recv, ok := st.Op.(*Recv); ok && recv.Count == 1 {
+	if recv, ok := st.Op.(*verb.Recv); ok && recv.Count == 1 {
 		return verb.Pending(r.c.Steps, st.Step)
 	}
 	return nil
@@ -179,7 +179,7 @@ func nameOf(request []scenario.Word) string {
 
 // scoreStep counts the answer to a step that is not a row of a sheet. A set-up step counts only if the server's own answer to it differs, because
 // hundreds of cases repeat the same set-up.
-func (r *run) scoreStep(step *verdict.Step, st *Reading) {
+func (r *run) scoreStep(step *verdict.Step, st *verb.Reading) {
 	request, want, got := r.request(st), step.Reference(), step.Target.Lines
 	same, isReplaced := r.hasPassed(step) || slices.Equal(want, got), slices.Contains(r.replacedLines, step.Line)
 	if request == nil || r.onlyPrepares(st) && (same || isReplaced) {

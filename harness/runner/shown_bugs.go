@@ -5,10 +5,10 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/harness/refkind"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -42,7 +42,7 @@ func (cfg Config) bugsWithoutReference(c *scenario.Case) bugs.Detectors {
 // confirmedBugs returns the bugs that the table of known bugs lists for the reference's version, except for those whose test case shows that this
 // build has the fix.
 func (cfg Config) confirmedBugs(ctx context.Context) bugs.Detectors {
-	alone := Config{Oracle: cfg.Oracle, Mode: Strict, Explore: true, SkipEnd: true, starts: cfg.starts}
+	alone := Config{Oracle: cfg.Oracle, Mode: verdict.Strict, Explore: true, SkipEnd: true, starts: cfg.starts}
 	return bugs.Detect(cfg.Oracle.Identity()).Confirmed(func(trial *scenario.Case) []string {
 		res := Run(ctx, trial, alone)
 		if n := len(res.Steps); n == len(trial.StepList()) && !res.Steps[n-1].Faulty() {
@@ -55,7 +55,7 @@ func (cfg Config) confirmedBugs(ctx context.Context) bugs.Detectors {
 // crashingBugs returns the known bugs whose test case crashes the reference, whatever its version. Two builds can be compared on a wrong answer, so
 // only the cells for crashes are left out between them.
 func (cfg Config) crashingBugs(ctx context.Context) bugs.Detectors {
-	alone := Config{Oracle: cfg.Oracle, Mode: Strict, Probed: cfg.Probed, SkipEnd: true, starts: cfg.starts}.against(refkind.OtherBuild)
+	alone := Config{Oracle: cfg.Oracle, Mode: verdict.Strict, Probed: cfg.Probed, SkipEnd: true, starts: cfg.starts}.against(refkind.OtherBuild)
 	return bugs.Crashing(func(trial *scenario.Case) bool {
 		return slices.ContainsFunc(Run(ctx, trial, alone).Steps, func(st verdict.Step) bool {
 			return st.Faulty() && st.Oracle.Fault.Kind == verdict.FaultCrash

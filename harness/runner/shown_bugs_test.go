@@ -25,7 +25,7 @@ func TestUnrecordedBuildIsAsked(t *testing.T) {
 			t.Parallel()
 			c := parseCase(t, "node a\n----\nok\n\na columns A=own\n----\nok\n\n"+
 				"a row HSETEX\noptions=1 type=hash\nHSETEX @k EX 9 FIELDS 2 f 1 f 1\n----\n"+held+"\n")
-			cfg := Config{Oracle: reference, Target: oracletest.Bundled(t), Mode: Strict, SkipEnd: true, Unrecorded: new(ShownBugs)}
+			cfg := Config{Oracle: reference, Target: oracletest.Bundled(t), Mode: verdict.Strict, SkipEnd: true, Unrecorded: new(ShownBugs)}
 			if res := Run(t.Context(), c, cfg); res.Verdict != verdict.Pass || !slices.Equal(res.Steps[2].Target.Lines, []string{want}) {
 				t.Errorf("%s: %s; the last answer is %q", res.Verdict, res.Cause, res.Steps[len(res.Steps)-1].Target.Lines)
 			}

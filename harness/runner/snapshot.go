@@ -5,17 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/mask"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/answer/mask"
+	"github.com/slotdiff/slotdiff/harness/observe/state"
+	"github.com/slotdiff/slotdiff/harness/runner/compare"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
-
-// IsFullSnapshot reports whether a step is a snapshot of every node.
-func IsFullSnapshot(step *verdict.Step) bool { return step.Text == verb.SnapshotName }
 
 // FullSnapshotStep returns a step that takes a snapshot of every node.
 func FullSnapshotStep() scenario.Step { return scenario.Step{Actor: verb.SnapshotName} }
@@ -50,7 +47,7 @@ const (
 
 // fullSnapshot takes snapshots of both sides until they agree, usually for at most settleTime. Without a live oracle, the step's expected block stands
 // for the oracle's snapshot.
-func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*verdict.Step, compare.Observed) {
+func (r *run) fullSnapshot(ctx context.Context, phase string, op *verb.Reading) (*verdict.Step, compare.Observed) {
 	facts := &state.Comparison{Redials: r.traits.Redials(), Timed: r.traits.TimedCounters()}
 	r.facts = nil
 	defer func() { r.res.Facts.Merge(facts.Tally()) }()

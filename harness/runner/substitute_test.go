@@ -46,7 +46,7 @@ func TestSubstitute(t *testing.T) {
 		t.Run(tc.what, func(t *testing.T) {
 			t.Parallel()
 			later := &versioned{server(tc.later), oracle.Identity{Product: "redis", Version: "8.6.99"}}
-			cfg := Config{Oracle: later, Target: server(tc.target), Mode: Strict, SkipEnd: true, Substitute: tc.substitute}
+			cfg := Config{Oracle: later, Target: server(tc.target), Mode: verdict.Strict, SkipEnd: true, Substitute: tc.substitute}
 			c := parseCase(t, text)
 			c.Header.Recorded = "redis 8.6.3"
 			res := Run(t.Context(), c, cfg)

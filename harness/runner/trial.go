@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -34,7 +34,7 @@ func (d Demand) SetUps(p *Probed, driver oracle.Driver) (out []SetUp) {
 
 // Try builds the set-up on the target, and returns why that failed, or "". cfg needs only Target, Probed and Pace.
 func (s SetUp) Try(ctx context.Context, cfg Config) (why string) {
-	cfg.until, cfg.onlySetUp, cfg.SkipEnd, cfg.Mode = s.until, true, true, Strict
+	cfg.until, cfg.onlySetUp, cfg.SkipEnd, cfg.Mode = s.until, true, true, verdict.Strict
 	// Accept every cause, because a broken invariant is a result of the case, and does not mean that its set-up has failed.
 	cfg.Causes = func(*scenario.Case, *verdict.Result, *verdict.Step) []verdict.Cause {
 		return []verdict.Cause{{Known: "only the set-up is tried"}}

@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // Each process of Redis lists subcommands in an order of its own. That says nothing against the target.
@@ -21,7 +21,7 @@ func TestRandomOrderIsNotTheTargetsFault(t *testing.T) {
 		t.Fatal(err)
 	}
 	cases := []*scenario.Case{casetest.Parse(t, "order.case", string(text))}
-	res := runner.RunAll(t.Context(), cases, runner.Config{Oracle: redis, Target: redis, Seed: 1, Mode: runner.Strict}, 1, runner.Events{})[0]
+	res := runner.RunAll(t.Context(), cases, runner.Config{Oracle: redis, Target: redis, Seed: 1, Mode: verdict.Strict}, 1, runner.Events{})[0]
 	if res.Verdict != verdict.Unknown {
 		t.Errorf("%s: %s", res.Verdict, res.Cause)
 	}

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
+	"github.com/slotdiff/slotdiff/harness/step/plan"
+	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
 // maxRepeats limits how often a case is repeated to get past a step that has ended it, each time with one more step left out. A sheet has no limit,
@@ -20,12 +20,12 @@ const maxRepeats = 8
 // without returns a repetition of the case c that leaves out whatever made the given steps fail, so that one problem does not hide the next
 // ([judge.Pair].Without). It returns nil if there is nothing more to leave out, or if the case has been repeated too often.
 func (cfg Config) without(c *scenario.Case, steps []*verdict.Step) *judge.Case {
-	read, before := Read(c), cfg
+	read, before := verb.Read(c), cfg
 	cfg.leftOut = slices.Clone(cfg.leftOut)
 	for _, step := range steps {
-		at := slices.IndexFunc(read, func(st *Reading) bool { return st.Step.Line == step.Line })
+		at := slices.IndexFunc(read, func(st *verb.Reading) bool { return st.Step.Line == step.Line })
 		switch op := read[at].Op.(type) {
-		case *StartNode:
+		case *verb.StartNode:
 			for _, st := range read {
 				if st == read[at] || st.Actor == op.Name || slices.Contains(verb.NodesOf(st.Op), op.Name) {
 					cfg.leftOut = append(cfg.leftOut, st.Step.Line)
@@ -38,14 +38,16 @@ func (cfg Config) without(c *scenario.Case, steps []*verdict.Step) *judge.Case {
 				}
 			}
 		default:
-			if _, isCommand := op.(*Command); step.Faulty() || isCommand {
+			if _, isCommand := op.(*verb.Command); step.Faulty() || isCommand {
 				cfg.leftOut = append(cfg.leftOut, cfg.trigger(read[:at+1]))
 			}
 			cfg.judgesEnd = cfg.judgesEnd || !step.Faulty()
 		}
 	}
 	same := len(cfg.leftOut) == len(before.leftOut) && cfg.judgesEnd == before.judgesEnd
-	starts := slices.ContainsFunc(read, func(st *Reading) bool { return verb.Has[*StartNode](st) && !slices.Contains(cfg.leftOut, st.Step.Line) })
+	starts := slices.ContainsFunc(read, func(st *verb.Reading) bool {
+		return verb.Has[*verb.StartNode](st) && !slices.Contains(cfg.leftOut, st.Step.Line)
+	})
 	if cfg.repeats++; same || !starts || cfg.FailFast || cfg.repeats > maxRepeats && !matrix.IsSheet(c) {
 		return nil
 	}
@@ -74,11 +76,11 @@ func (cfg Config) repetition(c *scenario.Case) *judge.Case {
 
 // trigger returns the line of the step to leave out so that the last of steps no longer fails. That may be an earlier step, because a step that waits
 // or receives only notices what an earlier one did.
-func (cfg Config) trigger(steps []*Reading) int {
+func (cfg Config) trigger(steps []*verb.Reading) int {
 	for _, st := range slices.Backward(steps) {
 		switch st.Op.(type) {
-		case *Wait, *Agree, *Recv, *RecvPacket, *ClientRecv, *Accept, *Fence:
-		case *StartNode, *StartPuppet:
+		case *verb.Wait, *verb.Agree, *verb.Recv, *verb.RecvPacket, *verb.ClientRecv, *verb.Accept, *verb.Fence:
+		case *verb.StartNode, *verb.StartPuppet:
 			return steps[len(steps)-1].Step.Line
 		default:
 			if !slices.Contains(cfg.leftOut, st.Step.Line) {
@@ -93,7 +95,7 @@ func (cfg Config) trigger(steps []*Reading) int {
 // that changes something instead. That step is never a set-up step, because without its set-up nothing in the case would differ.
 func (cfg Config) omit(ctx context.Context, c *scenario.Case, lines []int, before bool) *verdict.Result {
 	parsed := verb.Parse(c)
-	at := slices.IndexFunc(parsed.Steps, func(st *Reading) bool { return st.Step.Line == lines[0] })
+	at := slices.IndexFunc(parsed.Steps, func(st *verb.Reading) bool { return st.Step.Line == lines[0] })
 	if before {
 		for at--; at >= 0 && !acts(parsed.Steps[at]); {
 			at--
@@ -103,7 +105,7 @@ func (cfg Config) omit(ctx context.Context, c *scenario.Case, lines []int, befor
 		return nil
 	}
 	st := parsed.Steps[at]
-	if !acts(st) && !verb.Has[*Command](st) || verb.Has[*StartNode](st) || verb.Has[*StartPuppet](st) || before && plan.New(parsed).Of(st).Setup {
+	if !acts(st) && !verb.Has[*verb.Command](st) || verb.Has[*verb.StartNode](st) || verb.Has[*verb.StartPuppet](st) || before && plan.New(parsed).Of(st).Setup {
 		return nil
 	}
 	cfg.leftOut = append(slices.Clone(cfg.leftOut), st.Step.Line)
@@ -117,11 +119,11 @@ func (cfg Config) omit(ctx context.Context, c *scenario.Case, lines []int, befor
 }
 
 // acts reports whether a step certainly changes something, instead of only reading. A command counts if it expects a status reply, such as +OK.
-func acts(st *Reading) bool {
+func acts(st *verb.Reading) bool {
 	switch st.Op.(type) {
-	case *Wait, *Agree, *Recv, *RecvPacket, *ClientRecv, *Accept, *Fence, *verb.Snapshot, *FullSnapshot, *verb.Exits:
+	case *verb.Wait, *verb.Agree, *verb.Recv, *verb.RecvPacket, *verb.ClientRecv, *verb.Accept, *verb.Fence, *verb.Snapshot, *verb.FullSnapshot, *verb.Exits:
 		return false
-	case *Command:
+	case *verb.Command:
 		expected := st.Step.Original()
 		return len(expected) > 0 && strings.HasPrefix(expected[0], "+")
 	}

@@ -1,4 +1,4 @@
-// Package scenario (not meant for import) parses, formats and edits .case files.
+// Package scenario parses, formats and edits .case files.
 //
 // It checks what it can without running anything: the grammar, the header keys, the ids of contract FR-P2C-007, and that every actor is
 // declared. It does not interpret verbs or expand references.
@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 )
 
 // Ext is the file name extension of a case, with its dot.

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
-
-	"github.com/slotdiff/slotdiff/harness/textfile"
 )
 
 // headerColumn is where header values start: after the longest key, its colon
@@ -58,12 +56,6 @@ func Format(c *Case) []byte {
 
 func formatKey(key, value string) string {
 	return fmt.Sprintf("%-*s %s", headerColumn-1, key+":", value)
-}
-
-// FormatLike is Format for a case that replaces src. It keeps the encoding and line endings of src.
-func FormatLike(src []byte, c *Case) []byte {
-	_, form, _ := textfile.Decode(src) // the form is valid even if decoding fails
-	return form.Encode(Format(c))
 }
 
 // Text returns the first line of the step and its input lines, as formatted,

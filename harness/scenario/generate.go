@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 )
 
 // Generate returns a random well-formed case. It uses every part of the grammar but tests nothing; it is for round-trip tests of the parser

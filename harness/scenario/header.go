@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/internal/base/suggest"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
+	"github.com/slotdiff/slotdiff/internal/suggest"
 )
 
 // headerKey is one key of the header: how it is read and written. The order of

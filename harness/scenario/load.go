@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/textfile"
 )
 
 // Load parses every .case file below the root of fsys, sorted by path. It returns the cases that parsed, and the joined errors of the rest.

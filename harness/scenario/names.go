@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/suggest"
+	"github.com/slotdiff/slotdiff/internal/suggest"
 )
 
 // checkNames verifies that a step uses only actors that are already declared.

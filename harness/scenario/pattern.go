@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/internal/base/suggest"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
+	"github.com/slotdiff/slotdiff/internal/suggest"
 )
 
 // idPattern matches a short or full contract id, case-insensitively.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/textfile"
 )
 
 // Rewrite returns src with expected blocks replaced. expect maps the line of a step ([Step.Line]) to its new block, which may be empty.

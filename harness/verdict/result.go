@@ -3,16 +3,11 @@ package verdict
 import (
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // Source says where an answer comes from.
 type Source string
-
-// Witness is the former name of [Source].
-//
-// Deprecated: Use [Source].
-type Witness = Source
 
 // A step has up to three answers.
 const (
@@ -61,7 +56,7 @@ type FaultKind string
 const (
 	FaultCrash     FaultKind = "crash"     // the process ended, or its log shows an assertion
 	FaultHang      FaultKind = "hang"      // no answer to PING within a second
-	FaultInvariant FaultKind = "invariant" // a node invariant does not hold (harness/client)
+	FaultInvariant FaultKind = "invariant" // a node invariant does not hold (harness/peer/client)
 	FaultHarness   FaultKind = "harness"   // the harness itself could not do the step
 )
 

@@ -13,17 +13,7 @@ type Retries struct {
 	First *Result
 }
 
-// Again is the former name of [Retries].
-//
-// Deprecated: Use [Retries].
-type Again = Retries
-
 func (a *Retries) String() string { return fmt.Sprintf("%d of %d", a.Came, a.Plays) }
-
-// Unsteady is the old name of [Result.Flaky].
-//
-// Deprecated: Use Flaky.
-func (r *Result) Unsteady() string { return r.Flaky() }
 
 // Flaky describes the first result of a flaky case and how often it reproduced. It is empty if the case is not flaky.
 func (r *Result) Flaky() string {

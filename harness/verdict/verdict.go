@@ -1,8 +1,8 @@
-// Package verdict (not meant for import) defines the six verdicts, their exit codes, and the result record that the runner produces and that
+// Package verdict defines the six verdicts, their exit codes, and the result record that the runner produces and that
 // evidence and report consume. It is data only.
 package verdict
 
-import "github.com/slotdiff/slotdiff/internal/harness/outcome"
+import "github.com/slotdiff/slotdiff/harness/verdict/outcome"
 
 // Verdict is the outcome of one case.
 type Verdict string
@@ -26,14 +26,6 @@ const (
 // All lists every verdict in the order in which reports count them.
 func All() []Verdict { return []Verdict{Pass, Fail, Known, Skip, Unknown, OracleFault} }
 
-// Exit codes of the tool.
-const (
-	ExitOK         = 0 // only pass, known and skip
-	ExitDivergence = 1 // at least one fail
-	ExitUnknown    = 2 // no fail, but an unknown or an oracle-fault
-	ExitUsage      = 3 // usage or internal error, or a run that skipped everything
-)
-
 // ExitCode returns the exit code for cases of which only the verdicts are known. A run with no cases, or only skipped ones, proves nothing
 // and gives ExitUsage.
 func ExitCode(counts map[Verdict]int) int {
@@ -43,3 +35,9 @@ func ExitCode(counts map[Verdict]int) int {
 	}
 	return c.ExitCode(outcome.Policy{})
 }
+
+// The modes of a run.
+const (
+	Strict   = "strict"
+	Hardened = "hardened"
+)

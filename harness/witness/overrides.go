@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/textfile"
 )
 
 // OverridesFile is the one file of a set that people write. Each line takes the answer to one step out of the comparison. It has the case

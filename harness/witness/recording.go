@@ -4,11 +4,12 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/harness/diff"
+	"github.com/slotdiff/slotdiff/harness/answer/diff"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/harness/witness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/references"
 )
 
 // Recording returns the set's answers to a case, or nil if it has none for this version of it. A mixed cluster gets those of its file.
@@ -66,7 +67,7 @@ var All = sync.OnceValues(func() (References, error) {
 	}
 	slices.SortFunc(all, func(a, b *Set) int {
 		x, y := oracle.ParseShort(a.Server), oracle.ParseShort(b.Server)
-		if order := slices.Index(oracle.Products(), x.Product) - slices.Index(oracle.Products(), y.Product); order != 0 {
+		if order := slices.Index(references.Products(), x.Product) - slices.Index(references.Products(), y.Product); order != 0 {
 			return order
 		}
 		return oracle.CompareVersions(y.Version, x.Version)

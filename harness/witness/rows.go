@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
 )
 
 // A sheet gets extra rows for the commands, options and directives that a live server lists and the case files do not know. No case file has the

@@ -7,8 +7,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/witness"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 const nativeCase = "conf: native\nrecorded: redis 8.6.3\n\nnode a\n----\nok\n\na GET x\n----\n:1\n"

@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/harness/witness/panel"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/textfile"
 )
 
 // A file begins with the server. Each case has its name and digest, the reason if it has no answers, and its steps by number. The lines of

@@ -1,4 +1,4 @@
-// Package witness (not meant for import) stores the answers of a server other than the one that the cases were recorded from. With such a set
+// Package witness stores the answers of a server other than the one that the cases were recorded from. With such a set
 // of answers, that server can be the reference without running.
 //
 // A set is a directory with one file for each directory of cases. It has only the answers that differ from the recorded ones, and a digest
@@ -22,9 +22,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
-	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
+	"github.com/slotdiff/slotdiff/harness/witness/panel"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

@@ -1,4 +1,4 @@
-// Package asm (not meant for import) implements atomic slot migration as a state machine: a node hands entire slots to another while clients
+// Package asm implements atomic slot migration as a state machine: a node hands entire slots to another while clients
 // keep using them.
 //
 // The destination imports. It opens two connections to the source: the snapshot channel carries the slots' keys as commands, and the main

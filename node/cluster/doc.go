@@ -1,4 +1,4 @@
-// Package cluster (not meant for import) is the core of a Redis Cluster node: who is in the cluster, who owns which
+// Package cluster is the core of a Redis Cluster node: who is in the cluster, who owns which
 // slot, who is failing, whether the cluster is up, and where a command must go.
 //
 // It is a deterministic state machine. Every input is an [Event], passed to [Node.Step] with the time. Every output is in [Ready], which

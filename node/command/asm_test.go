@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/node/asm"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"

@@ -3,8 +3,8 @@ package command
 import (
 	"slices"
 
-	"github.com/slotdiff/slotdiff/internal/base/compat"
 	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/store"

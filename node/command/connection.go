@@ -1,8 +1,8 @@
 package command
 
 import (
-	"github.com/slotdiff/slotdiff/internal/base/compat"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )

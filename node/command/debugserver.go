@@ -5,11 +5,11 @@ import (
 	"math"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/compat"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/config"
 	"github.com/slotdiff/slotdiff/node/command/glob"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/slot"

@@ -1,4 +1,4 @@
-// Package command (not meant for import) is the command engine. It checks each command in Redis's order, asks node/cluster where it must run,
+// Package command is the command engine. It checks each command in Redis's order, asks node/cluster where it must run,
 // and dispatches it through one table. It implements the commands that involve the whole node: transactions, blocking, CLIENT, CLUSTER,
 // CONFIG, DEBUG, slot migration and persistence. A command without a handler is checked and routed like any other, and then refused by name.
 //

@@ -6,7 +6,7 @@ import (
 )
 
 // cmdReplicate is SLOTDIFF.REPLICATE arg ..., which propagates a command with any keys without running it, as a Redis module can. It is for
-// tests and needs loadmodule ./slotdiff.so; real Redis gets it from harness/testmodule.
+// tests and needs loadmodule ./slotdiff.so; real Redis gets it from harness/runner/testmodule.
 var cmdReplicate = func() *table.Command {
 	c := &table.Command{Flags: table.Write}
 	c.Name, c.Arity = "slotdiff.replicate", -2

@@ -9,15 +9,15 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/app/lever/inprocess"
 	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/fixtures/commands"
-	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/answer/mask"
+	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/witness"
-	"github.com/slotdiff/slotdiff/internal/app/inprocess"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/node/command"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

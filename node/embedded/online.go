@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // awaitOnline waits until every node reports the cluster as up and all nodes as online.

@@ -1,4 +1,4 @@
-// Package geo (not meant for import) implements the geohashes that Redis stores as sorted set scores, and distances that agree with Redis to
+// Package geo implements the geohashes that Redis stores as sorted set scores, and distances that agree with Redis to
 // the last digit shown.
 package geo
 

@@ -1,4 +1,4 @@
-// Package hyperloglog (not meant for import) implements HyperLogLog with 16384 registers, in the same string format as Redis, byte for byte.
+// Package hyperloglog implements HyperLogLog with 16384 registers, in the same string format as Redis, byte for byte.
 //
 // A string has a 16-byte header: "HYLL", the encoding, three unused bytes, and the cached estimate, whose highest bit marks it as stale.
 // After the header, a dense string has 6 bits per register, and a sparse one has runs of equal registers.

@@ -1,4 +1,4 @@
-// Package listpack (not meant for import) reads and writes listpacks, the byte strings in which Redis stores small collections and stream
+// Package listpack reads and writes listpacks, the byte strings in which Redis stores small collections and stream
 // entries. Mirrors listpack.c.
 //
 // It does not interpret the elements.

@@ -1,4 +1,4 @@
-// Package policy (not meant for import) decides how a node handles input that crashes or corrupts Redis.
+// Package policy decides how a node handles input that crashes or corrupts Redis.
 //
 // In strict mode the node behaves as Redis does where Redis survives, and fails closed where it would not. In hardened mode the policy
 // applies Bayes' rule to the [Evidence] in an input to estimate its [State], and takes the [Action] with the least expected loss. Priors,

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/slotdiff/slotdiff/internal/base/fallback"
+	"github.com/slotdiff/slotdiff/internal/fallback"
 	"github.com/slotdiff/slotdiff/node/cluster"
 )
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // A file that is truncated anywhere or has one byte changed is rejected, without oversized allocations. Without a checksum it may load as

@@ -1,4 +1,4 @@
-// Package rdb (not meant for import) reads and writes values and RDB files as Redis 8.6 does: RDB version 13, and every older version that
+// Package rdb reads and writes values and RDB files as Redis 8.6 does: RDB version 13, and every older version that
 // Redis reads.
 //
 // It rejects module data, naming the module.

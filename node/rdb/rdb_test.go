@@ -11,13 +11,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// recorded is a value as internal/tools/capturerdb recorded it.
+// recorded is a value as tools/capturerdb recorded it.
 type recorded struct {
 	Name, Encoding string
 	Old, Dump      []byte

@@ -1,4 +1,4 @@
-// Package repl (not meant for import) implements replication as state machines: bytes and the time go in, bytes and effects come out.
+// Package repl implements replication as state machines: bytes and the time go in, bytes and effects come out.
 // [Backlog] holds a server's replication ID, offset and backlog. [Replica] is a replica's side of the link to its master, from the handshake
 // to the command stream.
 //

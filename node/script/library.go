@@ -48,11 +48,6 @@ func (h *Home) open(host Host) {
 	m.Main().Globals = h.env
 }
 
-// LoadLibrary is [Home.Load] into a new Lua state.
-//
-// Deprecated: Use [Home.Load].
-func LoadLibrary(text string, host Host) (*Library, error) { return new(Home).Load(text, host) }
-
 // Load runs the source of a library, which must register functions. It uses the host only for logging. Mirrors
 // function_lua.c:luaEngineCreate.
 func (h *Home) Load(text string, host Host) (*Library, error) {

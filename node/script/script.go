@@ -1,4 +1,4 @@
-// Package script (not meant for import) runs the scripts of EVAL and FCALL: Lua 5.1 in a sandbox with the table "redis", and the conversions
+// Package script runs the scripts of EVAL and FCALL: Lua 5.1 in a sandbox with the table "redis", and the conversions
 // between Lua values and RESP.
 //
 // A script has no files, sockets or clock: it acts only through its Host. The language is in internal/lua, and its libraries are in

@@ -3,7 +3,7 @@ package server
 import (
 	"net"
 
-	"github.com/slotdiff/slotdiff/internal/base/tcpreset"
+	"github.com/slotdiff/slotdiff/internal/tcpreset"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/node/rdb"

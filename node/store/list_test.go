@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 )
 
 // A list behaves like a plain slice and knows its size, wherever it keeps its items.

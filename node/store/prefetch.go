@@ -35,13 +35,3 @@ func (db *DB) Prefetch(keys [][]byte) {
 	}
 	db.prefetchSink = n // keeps the compiler from removing the loads
 }
-
-// Foreseen is the former name of [MaxPrefetch].
-//
-// Deprecated: Use [MaxPrefetch].
-const Foreseen = MaxPrefetch
-
-// Foresee is the former name of [DB.Prefetch].
-//
-// Deprecated: Use [DB.Prefetch].
-func (db *DB) Foresee(keys [][]byte) { db.Prefetch(keys) }

@@ -1,4 +1,4 @@
-// Package store (not meant for import) is the keyspace of a cluster node: database 0, its values, their
+// Package store is the keyspace of a cluster node: database 0, its values, their
 // expiry and an index of keys by slot. Time is an argument everywhere, in
 // milliseconds of Unix time.
 //

@@ -59,11 +59,6 @@ func (z *ZSet) Undecided() *ZSet {
 	return z
 }
 
-// Stored is StoredBy with the default limits.
-//
-// Deprecated: Use [ZSet.StoredBy] with [DefaultLimits].
-func (z *ZSet) Stored() *ZSet { return z.StoredBy(&DefaultLimits) }
-
 // StoredBy returns z as it is after being stored: a listpack if it fits the limits. Mirrors t_zset.c:zsetConvertToListpackIfNeeded.
 func (z *ZSet) StoredBy(l *Limits) *ZSet {
 	out := NewZSet()

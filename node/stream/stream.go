@@ -1,4 +1,4 @@
-// Package stream (not meant for import) implements the stream type: entries, consumer groups and idempotent producers. Entries are stored as
+// Package stream implements the stream type: entries, consumer groups and idempotent producers. Entries are stored as
 // in Redis, in nodes that are listpacks, because clients can see node boundaries: trimming with ~ removes only entire nodes.
 //
 // It knows nothing of commands, keys or clients. Time is an argument, in ms of Unix time.

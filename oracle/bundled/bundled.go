@@ -1,4 +1,4 @@
-// Package bundled (not meant for import) runs slotdiff's own node through the process driver. Inside a checkout it builds cmd/slotnode,
+// Package bundled runs slotdiff's own node through the process driver. Inside a checkout it builds cmd/slotnode,
 // and fails if that does not compile. Elsewhere it re-executes the running program as a node.
 //
 // The package does not import the node. A program that can act as one declares that by calling Main.
@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"runtime/debug"
 
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/base/runenv"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/runenv"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/rundir"

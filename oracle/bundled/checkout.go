@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // This file builds the programs of the checkout that the user is in, so that an installed slotdiff never tests its own copy of the node there.

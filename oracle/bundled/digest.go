@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // cachedDigest is [fileutil.Digest] for the running executable, which takes longer to hash than a case takes to run. The user's cache

@@ -1,4 +1,4 @@
-// Package choose (not meant for import) opens the driver that an --oracle or --target value selects, and explains what was chosen and why the
+// Package choose opens the driver that an --oracle or --target value selects, and explains what was chosen and why the
 // alternatives were not.
 //
 // Only "auto", "live" and PRODUCT@VERSION fall back to another kind of server. Another release or the recording stands in only on a person's
@@ -12,14 +12,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/ci"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/ci"
+	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/container"
 	"github.com/slotdiff/slotdiff/oracle/external"
 	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/provision"
+	"github.com/slotdiff/slotdiff/oracle/references"
 )
 
 // Choice is the result of resolving a spec.
@@ -74,7 +75,7 @@ func (c *Choice) refuseSubstitute() error {
 		return nil
 	}
 	err := fmt.Errorf("Redis %[1]s cannot be had, only %[2]s; `slotdiff oracle get redis@%[1]s` says why. To use that release, pass --oracle redis@%[2]s; %[3]s", //nolint:staticcheck // it begins with a name
-		oracle.RecordedVersion, c.Identity.Version, howToNameRecording)
+		references.DefaultVersion, c.Identity.Version, howToNameRecording)
 	return errors.Join(err, c.Driver.Close())
 }
 
@@ -98,7 +99,7 @@ func (c *Choice) firstAvailable(ctx context.Context, progress func(string)) erro
 		not = append(not, fmt.Sprintf("no %s: %s", kind, oneLine(err)))
 	}
 	if !c.allowsStandIn() {
-		return fmt.Errorf("no Redis %s can run here; %s\n  %s", oracle.RecordedVersion, howToNameRecording, strings.Join(not, "\n  "))
+		return fmt.Errorf("no Redis %s can run here; %s\n  %s", references.DefaultVersion, howToNameRecording, strings.Join(not, "\n  "))
 	}
 	c.record("no server is available")
 	c.Why = append(c.Why, not...)
@@ -140,7 +141,7 @@ func openKind(ctx context.Context, spec oracle.Spec, progress func(string)) (ora
 	case oracle.SpecContainer:
 		opt := container.Options{Image: spec.Image, Args: spec.Command, Progress: progress}
 		if spec.Image == "" {
-			opt.Product, opt.Version = oracle.BaselineProduct, oracle.RecordedVersion
+			opt.Product, opt.Version = oracle.BaselineProduct, references.DefaultVersion
 		}
 		return container.Open(ctx, opt)
 	case oracle.SpecProcess, oracle.SpecDebian:

@@ -1,4 +1,4 @@
-// Package container (not meant for import) runs servers in containers of a local engine, through testcontainers-go. A container uses host
+// Package container runs servers in containers of a local engine, through testcontainers-go. A container uses host
 // networking and loopback addresses, runs as the current user, carries slotdiff's labels, and has a host directory as its working directory.
 //
 // A run starts more than a thousand nodes, and a container costs ten times as much as the Redis in it. Nodes with oracle.NodeSpec.Shared
@@ -27,8 +27,8 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
-	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )

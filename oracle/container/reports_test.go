@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/crash"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // A claim is a file in the user's state directory. It says that slotdiff has reset the server with a certain id at an address, and has not yet seen it

@@ -1,4 +1,4 @@
-// Package external (not meant for import) runs any other server: a user's command line, or servers that are already running and are reached by
+// Package external runs any other server: a user's command line, or servers that are already running and are reached by
 // address. A [Pool] resets and reuses the servers of another driver in the same way.
 //
 // slotdiff empties and resets the servers it tests. So this package rejects an address that is not on loopback, and a server that holds keys or is

@@ -5,7 +5,7 @@ package external_test
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }

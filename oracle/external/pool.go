@@ -6,8 +6,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 )
 
 // maxIdle bounds the servers that wait in a pool. An idle server still runs its cron.

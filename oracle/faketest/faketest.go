@@ -1,4 +1,4 @@
-// Package faketest (not meant for import) starts scripted servers. Each implements enough of a node to satisfy the invariants of package
+// Package faketest starts scripted servers. Each implements enough of a node to satisfy the invariants of package
 // runner, and a test can override replies to break them one at a time.
 //
 // The servers do not form a cluster: they have no bus, a driver has one node, and that node owns every slot.

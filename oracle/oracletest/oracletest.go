@@ -1,8 +1,8 @@
-// Package oracletest (not meant for import) provides real servers for tests. Concurrent tests share a driver, which is closed when the last of
+// Package oracletest provides real servers for tests. Concurrent tests share a driver, which is closed when the last of
 // them ends.
 //
 // If no server is available, a test is skipped with the reason. With SLOTDIFF_REQUIRE_ORACLE=1 it fails instead, unless the
-// reason is that Debian no longer ships the release: no commit could repair that. internal/tools/pinned reports such releases.
+// reason is that Debian no longer ships the release: no commit could repair that. tools/pinned reports such releases.
 package oracletest
 
 import (

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/internal/base/counters"
-	"github.com/slotdiff/slotdiff/internal/base/runenv"
+	"github.com/slotdiff/slotdiff/internal/runenv"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/counters"
 )
 
 // keepCounters chooses the store for the servers' coverage counters, if there is one, and points their environment to it.

@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )

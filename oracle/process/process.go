@@ -1,4 +1,4 @@
-// Package process (not meant for import) runs servers as child processes. Each has its own directory, listens on loopback, and ends with
+// Package process runs servers as child processes. Each has its own directory, listens on loopback, and ends with
 // slotdiff, however slotdiff ends.
 //
 // If the program can run many servers at once ([Hosting]), nodes that do not need their own process share a few.
@@ -17,10 +17,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/counters"
-	"github.com/slotdiff/slotdiff/internal/base/runenv"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/runenv"
+	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/counters"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/rundir"

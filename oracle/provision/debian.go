@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/base/references"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/references"
 )
 
 // suite is a Debian suite and the versions last seen in it, which only determine the search order.
@@ -42,7 +42,7 @@ func newSuite(name string, others ...string) suite {
 func Known() []Want {
 	var out []Want
 	for _, s := range suites {
-		for _, p := range oracle.Products() {
+		for _, p := range references.Products() {
 			if w := (Want{p, s.holds[p]}); w.Version != "" && !slices.Contains(out, w) {
 				out = append(out, w)
 			}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/references"
 )
 
 // pkg is a binary package of one suite.
@@ -157,7 +158,7 @@ func needed(name string) bool {
 		return true
 	}
 	product, _, ok := strings.Cut(name, "-")
-	return ok && slices.Contains(oracle.Products(), product)
+	return ok && slices.Contains(references.Products(), product)
 }
 
 // parseDep reads one alternative: "libc6 (>= 2.38)", "libc6:any", "libc6 [amd64]".

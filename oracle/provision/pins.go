@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/references"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/references"
 )
 
 // hashesVariable names a URL or file with the hashes of Redis's release archives, in the format of github.com/redis/redis-hashes:

@@ -1,4 +1,4 @@
-// Package provision (not meant for import) finds the executable of a server: on PATH, or in Debian's packages. It unpacks those into the
+// Package provision finds the executable of a server: on PATH, or in Debian's packages. It unpacks those into the
 // user's cache directory without root, and runs them through their own dynamic loader, so that the host's libraries do not matter. If the
 // packages are unavailable, it builds Redis's release archive.
 //
@@ -15,16 +15,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/references"
 )
 
 // Want names a server. An empty Version means the newest available.
 type Want struct{ Product, Version string }
 
 // Baseline is the reference server of the contract, in the release that the cases are recorded from.
-var Baseline = Want{oracle.BaselineProduct, oracle.RecordedVersion}
+var Baseline = Want{oracle.BaselineProduct, references.DefaultVersion}
 
 func (w Want) String() string {
 	if w.Version == "" {

@@ -1,4 +1,4 @@
-// Package rundir (not meant for import) gives a driver a temporary directory that is cleaned up even after a crash. A run holds a lock on its
+// Package rundir gives a driver a temporary directory that is cleaned up even after a crash. A run holds a lock on its
 // directory, and the kernel drops the lock however the run ends. The next run removes unlocked directories and kills the servers recorded in
 // them.
 //

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // childEnv makes the test binary a run that starts a program, records it as the

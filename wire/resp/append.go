@@ -144,8 +144,6 @@ func AppendBigNumber(b []byte, digits string) []byte {
 }
 
 // AppendBlobError appends an error that may hold any byte.
-//
-// Deprecated: Use [Value.Append] with the kind [BlobError].
 func AppendBlobError(b, p []byte) []byte { return appendBlob(b, byte(BlobError), p) }
 
 // AppendVerbatim appends text as a verbatim string in the given format.

@@ -1,4 +1,4 @@
-// Package acl (not meant for import) implements ACL users, their rules and the permission checks. It knows no connections and does no I/O.
+// Package acl implements ACL users, their rules and the permission checks. It knows no connections and does no I/O.
 package acl
 
 import (

@@ -1,4 +1,4 @@
-// Package config (not meant for import) defines the redis.conf directives (names, kinds, limits and defaults), parses configuration files and
+// Package config defines the redis.conf directives (names, kinds, limits and defaults), parses configuration files and
 // command lines, and implements CONFIG GET and SET. Values are stored as the text that CONFIG GET shows.
 //
 // It does no I/O and applies nothing: the caller of Set puts the changed directives into effect.

@@ -46,10 +46,5 @@ func (c *Config) NoEffectNotices(names ...string) []string {
 	return out
 }
 
-// Idle is the former name of [Config.NoEffectNotices].
-//
-// Deprecated: Use [Config.NoEffectNotices].
-func (c *Config) Idle(names ...string) []string { return c.NoEffectNotices(names...) }
-
 // Touched returns the directives that a file or the command line set.
 func (c *Config) Touched() []string { return slices.Collect(maps.Keys(c.touched)) }

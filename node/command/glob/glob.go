@@ -1,4 +1,4 @@
-// Package glob (not meant for import) implements Redis's pattern matching (util.c:stringmatchlen). Unlike in path/filepath, "*" matches any
+// Package glob implements Redis's pattern matching (util.c:stringmatchlen). Unlike in path/filepath, "*" matches any
 // byte, "[^" negates, and an unclosed class still matches.
 package glob
 

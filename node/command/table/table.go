@@ -1,4 +1,4 @@
-// Package table (not meant for import) holds the metadata of every command (arity, flags, ACL categories, key specs, subcommands), and
+// Package table holds the metadata of every command (arity, flags, ACL categories, key specs, subcommands), and
 // implements lookup, key extraction and the unknown-command and arity errors. The data is recorded from Redis (fixtures/commands); hidden.go
 // adds what COMMAND omits. It neither executes nor routes commands.
 package table

@@ -1,6 +1,6 @@
 package client
 
-import "github.com/slotdiff/slotdiff/internal/base/compat"
+import "github.com/slotdiff/slotdiff/node/compat"
 
 // Buffers are the sizes that CLIENT LIST shows, in bytes. They are those that a client of Redis would have.
 type Buffers struct {

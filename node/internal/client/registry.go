@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/internal/base/compat"
+	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/internal/clock"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )

@@ -3,8 +3,8 @@ package stats
 import (
 	"fmt"
 
-	"github.com/slotdiff/slotdiff/internal/base/compat"
 	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/compat"
 )
 
 // Human formats a byte count with a unit. Mirrors util.c:bytesToHuman.

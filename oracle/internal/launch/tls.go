@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/transport"
 )
 
 // UsesCertificates reports whether a command line has a placeholder for one of the files that only a node with TLS gets.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
 // Machine identifies the boot and the pid namespace in which pids and start times are valid.

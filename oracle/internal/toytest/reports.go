@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // program is the static executable, which also runs in an empty container.

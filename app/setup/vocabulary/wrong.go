@@ -1,0 +1,121 @@
+package vocabulary
+
+import (
+	"context"
+	_ "embed" // the sheets
+	"runtime"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/step/matrix"
+	"github.com/slotdiff/slotdiff/internal/parallel"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// wrongText continues sheets.txt with the templates of the sheets that send wrong counts (such as numkeys), damaged DUMP payloads and debugging
+// commands.
+//
+//go:embed wrong.txt
+var wrongText string
+
+// addWrongKinds adds to kinds the sets of rows that the templates in wrong.txt refer to by name, such as "wrong-count" and "debug".
+func addWrongKinds(kinds map[string][]*matrix.Row, both [2]tables) {
+	_, kinds["wrong-count"] = countRows(both)
+	kinds["debug"] = debugRows(both)
+	for _, s := range samples() {
+		kinds["checked-"+s.name], kinds["unchecked-"+s.name] = s.rows(both)
+	}
+}
+
+// wrongVariants returns the sheets to generate from a template in wrong.txt, as [variantsOf] does for other templates. ok is false if the template
+// is not in wrong.txt.
+func wrongVariants(family string, both [2]tables, kinds map[string][]*matrix.Row) (out []variant, ok bool) {
+	switch family {
+	case "live_counts":
+		if kinds["wrong-count"] != nil {
+			out = []variant{named("")}
+		}
+	case "live_debug":
+		if kinds["debug"] != nil {
+			out = []variant{named("")}
+		}
+	case "live_debugger":
+		for _, mode := range []string{"SYNC", "YES"} {
+			v := named(mode)
+			v.texts["mode"] = mode
+			if both[0].debugsLua || both[1].debugsLua {
+				out = append(out, v)
+			}
+		}
+	case "live_payloads":
+		for _, s := range samples() {
+			v := named(s.name)
+			v.texts["set"] = s.settings()
+			if kinds["checked-"+s.name] != nil {
+				out = append(out, v)
+			}
+		}
+	default:
+		return nil, false
+	}
+	return out, true
+}
+
+// countRows returns a row of calls with wrong counts for each command that takes a count, such as numkeys, in either build. The rows in plain leave
+// the node's cluster and connection state as it is, and those in others may change it.
+func countRows(both [2]tables) (plain, others []*matrix.Row) {
+	for _, name := range namesOf(both) {
+		var row *matrix.Row
+		isPlain := true
+		for _, t := range both {
+			if t.catalog.Info(name) == nil {
+				continue
+			}
+			kind, own, _ := t.catalog.PairRows(name, nil)
+			if own.WrongCounts == nil {
+				continue
+			}
+			own.Calls, own.Options = own.WrongCounts, 1
+			if isPlain = isPlain && (kind == cmdgen.KindKeyed || kind == cmdgen.KindKeyless); row != nil {
+				own = union(row, own)
+			}
+			row = own
+		}
+		switch {
+		case row == nil:
+		case isPlain:
+			plain = append(plain, row)
+		default:
+			others = append(others, row)
+		}
+	}
+	return plain, others
+}
+
+// ExtendForTwoBuilds is [Extend], and also prepares the malformed inputs. The recorded sheets gain rows with wrong counts, such as numkeys, because
+// a node reads the count of keys to route a call, whatever the state of the slot and the connection. The sheets that RESTORE damaged payloads leave
+// out the payloads that the reference does not survive.
+func ExtendForTwoBuilds(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case {
+	cases = Extend(ctx, reference, target, cases)
+	if !startsBoth([2]oracle.Driver{reference, target}) {
+		return cases
+	}
+	var counts []*matrix.Row
+	if slices.ContainsFunc(cases, endsInRow) {
+		counts, _ = countRows([2]tables{ask(ctx, reference, withCatalog), ask(ctx, target, withCatalog)})
+	}
+	prepared := slices.Clone(cases) // a case stays as it is if ctx ends before its calls are tried
+	parallel.Repeat(ctx, len(cases), runtime.GOMAXPROCS(0), func(i int) bool {
+		switch c := cases[i]; {
+		case matrix.HasUnsafe(c):
+			if safe, err := withoutFatal(ctx, reference, c); err == nil { // after an error all calls are sent, and the judge rules on each crash
+				prepared[i] = safe
+			}
+		case endsInRow(c):
+			prepared[i] = matrix.Extend(c, counts)
+		}
+		return true
+	})
+	return prepared
+}

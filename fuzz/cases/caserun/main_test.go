@@ -1,0 +1,9 @@
+package caserun
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
+)
+
+func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }

@@ -1,0 +1,28 @@
+package trace
+
+import (
+	"fmt"
+
+	"github.com/slotdiff/slotdiff/harness/peer/loopback"
+)
+
+// StaysLocal returns an error if the trace's directives have an address or a path that the guard forbids, or if a step has such a path. A step's
+// addresses are checked when it runs, and so are the values of its placeholders; a step that fails that check is not sent, and counts as held.
+func (t *Trace) StaysLocal(g loopback.Guard) error {
+	if err := g.Start(t.Start, nil); err != nil {
+		return err
+	}
+	for i := range t.Steps {
+		s := &t.Steps[i]
+		args := s.Args
+		if s.Verb == Eval {
+			args = Script(s, nil)
+		} else if !s.IsCommand() {
+			continue
+		}
+		if err := loopback.OnlyPaths().Command(args...); err != nil {
+			return fmt.Errorf("step %d: %w", i+1, err)
+		}
+	}
+	return nil
+}

@@ -1,9 +1,0 @@
-package caserun
-
-import (
-	"testing"
-
-	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-)
-
-func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }

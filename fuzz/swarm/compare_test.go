@@ -1,0 +1,219 @@
+package swarm
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/trace"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// changes are by the one cause that each must get. All but the new field have later effects.
+var changes = map[string]map[string]patch{
+	"data: the value of a string after APPEND": {"APPEND": appending("!")},
+	"SETNX: -ERR no more, not +OK":             {"SETNX": always("-ERR no more")},
+	"INFO: extra fields gained":                {"INFO": infoWith("# New\r\ngained:7\r\n\r\n")},
+	"STRLEN: integer of another value":         {"STRLEN": always(":-5")},
+}
+
+func TestOneChangeIsOneEntry(t *testing.T) {
+	t.Parallel()
+	for want, patches := range changes {
+		if v := compareAll(t, patches, nil, shuffled(1, 20)...); v.causes() != want || v.failing[0].Steps > 2 {
+			t.Errorf("want %s, got %s: %+v", want, v.causes(), v.failing)
+		}
+	}
+}
+
+func TestDifferentDataNamesTheKeyAndBothValues(t *testing.T) {
+	t.Parallel()
+	v := compareAll(t, map[string]patch{"APPEND": appending("!")}, nil, traceOf("APPEND {b}k v", "STRLEN {b}k").InVirtualTime(1))
+	if want := `the value of "{b}k" on master: "v!", not "v"`; len(v.failing) != 1 || v.failing[0].Title != want {
+		t.Errorf("%+v", v.failing)
+	}
+}
+
+func TestAcceptedChangeStaysAcceptedAndHidesNoOther(t *testing.T) {
+	t.Parallel()
+	others := maps.Clone(changes)
+	others["data: the value of a string after SETNX"] = map[string]patch{"SETNX": appending("?")}
+	others["SETNX: -ERR never, not +OK"] = map[string]patch{"SETNX": always("-ERR never")}
+	others["INFO: extra fields second"] = map[string]patch{"INFO": infoWith("second:1\r\n")}
+	for name, accepted := range changes {
+		b := accepting(t, accepted)
+		for want, other := range others {
+			both := maps.Clone(accepted)
+			if maps.Copy(both, other); want == name {
+				want = ""
+			}
+			if v := compareAll(t, both, b, shuffled(2, 10)...); v.causes() != want {
+				t.Errorf("with %s accepted: want %q, got %q", name, want, v.causes())
+			}
+		}
+	}
+}
+
+// This is what the excuse of later effects misses: the accepted reply of SETNX stands for all that SETNX does.
+func TestChangeBehindAnAcceptedReplyIsCounted(t *testing.T) {
+	t.Parallel()
+	b := accepting(t, map[string]patch{"SETNX": func(c call) string { return appending("")(c) + "AY" }})
+	v := compareAll(t, map[string]patch{"SETNX": func(c call) string { return appending("!")(c) + "AY" }}, b, shuffled(2, 5)...)
+	if v.causes() != "" || v.facts[outcome.AfterExcuse] == 0 {
+		t.Errorf("%q, %v", v.causes(), v.facts)
+	}
+}
+
+// The second is what the law misses: a wrong answer where the reference's varies.
+func TestWhatVariesOnTheReferenceIsNotCompared(t *testing.T) {
+	t.Parallel()
+	for _, patches := range []map[string]patch{nil, {"SPOP": func(c call) string { return fmt.Sprint(":", 2+c.IntN(2)) }}} {
+		if v := compareAll(t, patches, nil, shuffled(3, 400)...); v.causes() != "" || v.facts[outcome.Unstable] < 400 {
+			t.Errorf("%q, %v", v.causes(), v.facts)
+		}
+	}
+}
+
+func TestWhatVariesOnlyOnTheTargetIsARace(t *testing.T) {
+	t.Parallel()
+	wrongOnceIn := func(n int) map[string]patch {
+		return map[string]patch{"GET": func(c call) string {
+			if c.IntN(n) == 0 {
+				return "$-1"
+			}
+			return stock["GET"](c)
+		}}
+	}
+	if v := compareAll(t, wrongOnceIn(3), nil, shuffled(4, 10)...); v.causes() != "GET: nil, not bulk" || v.failing[0].Rates == "" {
+		t.Errorf("a frequent race gets %q, %v", v.causes(), v.facts)
+	}
+	if v := compareAll(t, wrongOnceIn(200), nil, shuffled(4, 200)...); v.causes() != "" || v.facts[outcome.Transient] == 0 {
+		t.Errorf("one that is too rare to confirm gets %q, %v", v.causes(), v.facts)
+	}
+}
+
+func TestBuildsThatAreFarApart(t *testing.T) {
+	t.Parallel()
+	patches := map[string]patch{"GET": func(c call) string { return "-ERR " + c.value }}
+	var traces []*trace.Trace
+	for i := range 40 {
+		traces = append(traces, traceOf("GET {b}k "+strings.Repeat("z", 1+i)).InVirtualTime(1))
+	}
+	if v := compareAll(t, patches, nil, traces...); len(v.failing) != 6 || v.unexamined != 34 {
+		t.Errorf("%d changes, and %d episodes left", len(v.failing), v.unexamined)
+	}
+	update := loadBaseline(t, filepath.Join(t.TempDir(), "baseline.txt"), true)
+	if v := compareAll(t, patches, update, traces...); v.facts[outcome.Unconfirmed] != 10 {
+		t.Errorf("an update that has not seen all must not pass: %v", v.facts)
+	}
+}
+
+// runSeries returns the summary of some drawn episodes, and the first that is left.
+func runSeries(ctx context.Context, t *testing.T, e *Engine, first, n uint64, atOnce int) (*campaign.Summary, uint64) {
+	t.Helper()
+	opts := campaign.Options{Seed: first, Execs: n, Dir: t.TempDir(), Concurrency: atOnce, Workers: atOnce, Target: oracle.Identity{How: oracle.Bundled}}
+	opts.Triage.OnlyNew, opts.Triage.Bugs, opts.Triage.Baseline = true, e.env.Bugs, e.env.Baseline
+	series := e.Series(ctx, 7, first)
+	sum, err := campaign.Run(ctx, series, opts)
+	if sum == nil {
+		t.Fatal(err)
+	}
+	return sum, series.Next()
+}
+
+func TestGateFollowsFromItsSeed(t *testing.T) {
+	t.Parallel()
+	run := func(first, n uint64, atOnce int) (*campaign.Summary, string) {
+		sum, next := runSeries(t.Context(), t, gateOf(new(store), &store{patches: map[string]patch{"SET": appending("!")}}, nil), first, n, atOnce)
+		if len(sum.Findings) != 1 || sum.ExitCode != outcome.ExitDifferent || next != first+n {
+			t.Fatalf("exit code %d up to episode %d: %+v", sum.ExitCode, next, sum.Findings)
+		}
+		return sum, fmt.Sprint(sum.Stream, sum.Totals.Facts, string(setuptest.Read(t, sum.Findings[0].Path)))
+	}
+	all, want := run(0, 16, 1)
+	if _, got := run(0, 16, 8); got != want {
+		t.Errorf("eight at once:\n%s\none at a time:\n%s", got, want)
+	}
+	head, _ := run(0, 8, 2)
+	if rest, _ := run(8, 8, 2); head.Totals.Commands+rest.Totals.Commands != all.Totals.Commands {
+		t.Error("two shards run other episodes than one")
+	}
+}
+
+func TestStoppedGateKeepsItsVerdicts(t *testing.T) {
+	t.Parallel()
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	target := new(store)
+	e := gateOf(new(store), target, nil)
+	target.patches = map[string]patch{"INFO": func(c call) string {
+		if e.ran.Load() >= 5 {
+			stop()
+		}
+		return infoWith("gained:1\r\n")(c)
+	}}
+	sum, next := runSeries(ctx, t, e, 0, 50, 1)
+	if next == 0 || next > 5 || len(sum.Findings) != 1 || sum.Findings[0].Outcome() != outcome.Different {
+		t.Errorf("up to episode %d: %+v", next, sum.Findings)
+	}
+}
+
+// The stacks differ, as they do after a function was renamed. That also hides a new crash behind an old one at the very same step.
+func TestCrashOfBothAtOneStepNeedsNoFurtherRun(t *testing.T) {
+	t.Parallel()
+	crashes := map[string]patch{"INFO": always("")}
+	reference, target := &store{patches: crashes}, &store{patches: crashes, stream: 1}
+	sum, _ := runSeries(t.Context(), t, gateOf(reference, target, nil), 0, 10, 1)
+	if len(sum.Findings) != 1 || sum.Findings[0].Outcome() != outcome.Inherited || reference.runs.Load()+target.runs.Load() != 20 {
+		t.Errorf("%d and %d runs: %+v", reference.runs.Load(), target.runs.Load(), sum.Findings)
+	}
+}
+
+func TestAnswersAreComparedUnderAnOldBaseline(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"ok | wording | ours\n", "format 6\n"} {
+		file := filepath.Join(t.TempDir(), "baseline.txt")
+		setuptest.Write(t, file, text)
+		e := gateOf(new(store), &store{patches: changes["INFO: extra fields gained"]}, loadBaseline(t, file, false))
+		if sum, _ := runSeries(t.Context(), t, e, 0, 2, 1); sum.ExitCode != outcome.ExitDifferent {
+			t.Errorf("%s: exit code %d", text, sum.ExitCode)
+		}
+	}
+}
+
+func TestWhatOnlyTheTargetListsIsLeftOut(t *testing.T) {
+	t.Parallel()
+	e := gateOf(&store{patches: map[string]patch{"SET": always("-ERR unknown command")}}, new(store), nil)
+	without := slices.DeleteFunc(slices.Clone(commands.Table()), func(c commands.Info) bool { return c.Name == "set" })
+	e.gains = gainsOf(e.opts.Target, &drive.Server{Catalog: cmdgen.NewCatalog(without, commands.Docs())})
+	if sum, _ := runSeries(t.Context(), t, e, 0, 8, 1); sum.ExitCode != outcome.ExitOK || sum.Totals.Facts[outcome.ReferenceLacks] == 0 {
+		t.Errorf("%v: %+v", sum.Totals.Facts, sum.Findings)
+	}
+}
+
+// A reseeded run has room for a slightly larger client, and not for one that holds megabytes.
+func TestLimitOnClientsMovesWithTheSeed(t *testing.T) {
+	t.Parallel()
+	for size, blamed := range map[int]bool{300200: false, 5 << 20: true} {
+		evicting := map[string]patch{"GET": func(c call) string {
+			if c.limit > 0 && int64(size) > c.limit {
+				return "-ERR evicted"
+			}
+			return stock["GET"](c)
+		}}
+		v := compareAll(t, evicting, nil, traceOf("CONFIG SET maxmemory-clients 300000", "GET {b}k").InVirtualTime(1))
+		if (v.causes() != "") != blamed || (v.facts[outcome.Transient] == 0) != blamed {
+			t.Errorf("%d bytes: %q, %v", size, v.causes(), v.facts)
+		}
+	}
+}

@@ -1,0 +1,339 @@
+// Package drive runs the traces of `slotdiff fuzz swarm` on clusters of real servers, and checks each cluster against itself.
+//
+// A run has four phases: the steps (steps.go), the end of every connection (drain.go), the checks of the quiet cluster (verify.go), and in real time
+// a reset, after which the cluster serves the next trace (pool.go). In virtual time each run has new servers (world.go).
+//
+// No check needs Redis's sentences: errors are told apart by their codes, and the end of a connection's replies is found by counting them.
+// Before the first episode, each shape of cluster and each operation runs once without load, and what the server refuses is left out.
+//
+// Invariant: the guarantees that a cluster must keep are derived from the trace, not from the generator that drew it (promise.go). Who is to blame
+// for a violation is left to triage.
+package drive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/input/effort"
+	"github.com/slotdiff/slotdiff/fuzz/input/trace"
+	"github.com/slotdiff/slotdiff/fuzz/virtual/answers"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
+	"github.com/slotdiff/slotdiff/oracle/breakpoints"
+)
+
+// Check names what a cluster must do.
+type Check string
+
+// The checks. docs/reference/swarm.md explains each.
+const (
+	Crash     Check = "crash"
+	Hang      Check = "hang"
+	Logged    Check = "logged"
+	Replies   Check = "replies"
+	Blocked   Check = "blocked"
+	Clients   Check = "clients"
+	Converges Check = "converges"
+	Replicas  Check = "replicas"
+	Restarts  Check = "restarts"
+	Migrates  Check = "migrates"
+	Placement Check = "placement"
+	Durable   Check = "lost-writes"
+	// Turns takes the place of Hang in virtual time, where the preload library may be the cause of all but a loop.
+	Turns Check = "turns"
+	// Answers takes two runs, and so is left to package engine.
+	Answers Check = "answers"
+)
+
+// Violation is a check that has failed.
+type Violation struct {
+	Check Check
+	// Cause is the same whenever the check fails in this way, and Detail has the values.
+	Cause, Detail string
+	// Aspect is the property in which two copies of the data differ. It is empty for other checks.
+	Aspect string
+	// Key is the key that has that property.
+	Key string
+	// Step is the step of the request whose answer differs. It is zero for other checks.
+	Step int
+	// Located is set if Cause names a place in the server's code. Otherwise different bugs may share it.
+	Located bool
+	// Waited is set if the violation is a timeout: it was detected by waiting for the run's patience.
+	Waited bool
+	// Loops is set for a hang in which a process has kept using the processor. A busy machine does not explain that.
+	Loops bool
+	// OfReference is set if a node of the reference's build has failed in a mixed cluster.
+	OfReference bool
+}
+
+func violated(check Check, cause, format string, args ...any) *Violation {
+	return &Violation{Check: check, Cause: cause, Detail: fmt.Sprintf(format, args...)}
+}
+
+func (v *Violation) Error() string { return v.Cause + ": " + v.Detail }
+
+// Fatal reports whether a server has crashed, hangs, or has logged a sanitizer's report.
+func (v *Violation) Fatal() bool { return v.Check == Crash || v.Check == Hang || v.Check == Logged }
+
+// Signature is the same for violations that look alike.
+func (v *Violation) Signature() failure.Signature {
+	switch v.Check {
+	case Crash:
+		return failure.Crash(v.Cause)
+	case Hang:
+		return failure.Hang
+	case Turns:
+		return failure.Stall
+	case Logged:
+		return failure.Logged(v.Cause)
+	}
+	return failure.Invariant(string(v.Check) + " " + v.Cause)
+}
+
+// mild matches the signatures of wrong data and of a wrong number of replies.
+var mild = lazyre.New(`^invariant (replicas|blocked|(restarts|migrates) .* changes|replies (a request has|a node closes)) `)
+
+// IsMild reports whether a run goes on at once after a violation, and leaves a cluster that can be used again.
+func IsMild(s failure.Signature) bool { return mild.MatchString(string(s)) }
+
+// Result is what one run has shown.
+type Result struct {
+	// Trace has the steps that were run, and History the episodes that the cluster had served before.
+	Trace   *trace.Trace
+	History []*trace.Trace
+	// Stepped is set if the run got through all its steps, and Complete if through its checks too.
+	Stepped, Complete bool
+	Violations        []*Violation
+	// Refusal is what the server or its hook has said to an operation that it would not begin.
+	Refusal string
+	// Replies counts the replies that clients have read, and Facts the checks that have passed or did not apply.
+	Replies int
+	Facts   outcome.Tally
+	// Took is the time since the run got its cluster, and Durations the duration of each step of its last episode. Both are by the servers' clock.
+	Took      time.Duration
+	Durations []time.Duration
+	// Spent is set if the cluster could not be used again.
+	Spent bool
+	// Logs is nil unless there is a violation.
+	Logs    map[trace.Role]string
+	Clients []Client
+	// Transcript has no answers unless the options ask for them, and the run was in virtual time.
+	Transcript answers.Transcript
+	// Ran has the watched lines that the run has executed, each with the number of the step in which it first did. Zero stands for the time
+	// before the first step, and a number after the last for the checks.
+	Ran map[int]int
+}
+
+// Find returns the violation with a signature, or nil.
+func (r *Result) Find(s failure.Signature) *Violation {
+	if i := slices.IndexFunc(r.Violations, func(v *Violation) bool { return v.Signature() == s }); i >= 0 {
+		return r.Violations[i]
+	}
+	return nil
+}
+
+// CouldShow reports whether the run got far enough for a violation. For a crash, it is enough that all steps ran, even if a non-fatal check then
+// ended the run.
+func (r *Result) CouldShow(v *Violation) bool {
+	if r.Complete || r.Find(v.Signature()) != nil {
+		return true
+	}
+	return v.Check == Crash && r.Stepped && !slices.ContainsFunc(r.Violations, (*Violation).Fatal)
+}
+
+func (r *Result) add(v *Violation) {
+	if v != nil && r.Find(v.Signature()) == nil {
+		r.Violations = append(r.Violations, v)
+	}
+}
+
+// record records the result of a check, which is nil if it has passed. Once the run is canceled, its nodes are killed, and no check means anything.
+func (r *run) record(v *Violation) {
+	if r.ctx.Err() != nil || v != nil && r.leavesOut(v.Check.Ability()) {
+		return
+	}
+	if r.add(v); v == nil {
+		r.Facts.Add(outcome.Equal, 1)
+	}
+}
+
+// Patience is how long a node may take to answer, and a cluster to converge. A manual failover that is abandoned pauses writes for five seconds.
+const Patience = 9 * time.Second
+
+// Options say how a trace is run. In virtual time Spares and Limit do not apply, and Patience only limits a turn.
+type Options struct {
+	// Queued is set for a run that waits for its turn on a cluster, behind all runs without Queued.
+	Queued bool
+	// Fresh demands a cluster that runs no other trace. A sanitizer build is then shut down cleanly, so that its leaks can be attributed to this
+	// trace.
+	Fresh bool
+	// Spares is how many more such clusters to have ready, because forming one takes seconds.
+	Spares int
+	// Patience replaces [Patience] unless it is zero. With less, a violation that is [Violation].Waited proves nothing.
+	Patience time.Duration
+	// Limit, unless it is zero, is the time after which the run is abandoned without an error.
+	Limit time.Duration
+	// Only, if not empty, is the check whose failure is being reproduced. Once it has failed, the slow checks are skipped.
+	Only Check
+	// Transcribe asks for [Result].Transcript. Until, unless it is zero, then ends the run after that step.
+	Transcribe bool
+	Until      int
+	// Watched asks for [Result].Ran in virtual time. It has indexes of the lines of Breakpoints.
+	Watched     []int
+	Breakpoints *breakpoints.Set
+}
+
+// run is an episode in progress.
+type run struct {
+	*cluster
+	Result
+	promises
+	options Options
+	// recording is the context of the register, and before counts the trace's steps before this episode.
+	recording context.Context
+	before    int
+	// at is the number of the current step in the whole trace, and loading has the connections of [trace.Load].
+	at      int
+	loading []net.Conn
+	// conns are the open connections by their actors, and all also includes the closed ones.
+	conns map[string]*conn
+	all   []*conn
+	// lastReplies has a string for each operand of [trace.Reply].
+	lastReplies sync.Map
+	// open is set while the hot slot is being migrated by hand.
+	open bool
+	// moved is set once the hook has been asked for a migration.
+	moved bool
+	// overflows counts the closed connections of each node that only its INFO can excuse.
+	overflows map[*node]int
+	// layout is nil until the checks have found one.
+	layout *layout
+}
+
+// Run runs a trace. A trace that cannot run in virtual time gets a cluster of the pool, and the result's trace says so. The error is ctx's error or a
+// failure of the harness.
+func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, error) {
+	effort.Defer(ctx)
+	takesTurns := p.Server.TakesTurns() && (t.Reference == nil || p.reference.TakesTurns())
+	if t.Virtual && takesTurns && !NeedsRealTime(t) {
+		return runInWorld(ctx, p.Server, p.reference, t, o)
+	}
+	t = t.InRealTime()
+	c, err := p.take(ctx, &t.Setup, o)
+	if c == nil {
+		return &Result{Trace: t}, err
+	}
+	_, end := effort.Begin(ctx)
+	defer end()
+	for _, n := range c.nodes {
+		register.Assign(ctx, n.Node)
+	}
+	res := &Result{Trace: t.With(nil), History: slices.Clip(c.history)}
+	began, limited := time.Now(), ctx
+	if o.Limit > 0 {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, o.Limit)
+		defer cancel()
+	}
+	interruptible := context.AfterFunc(limited, c.abort)
+	if err == nil {
+		c.patience = slowdown.Limit(c.ctx, cmp.Or(o.Patience, Patience))
+		err = c.serve(ctx, t, o, res)
+	}
+	if !interruptible() {
+		err, c.spent = ctx.Err(), true
+		res.Stepped, res.Complete = false, false
+	}
+	err = c.conclude(res, err)
+	res.Spent, res.Took = c.spent, time.Since(began)
+	p.release(c, o)
+	return res, err
+}
+
+// conclude records in res why its run ended. It returns err only if the servers are not to blame for it.
+func (c *cluster) conclude(res *Result, err error) error {
+	if declined, ok := errors.AsType[declinedError](err); ok {
+		res.Facts.Add(outcome.Unavailable, 1)
+		res.Refusal, err, c.spent = declined.Error(), nil, true
+	}
+	if errors.Is(err, errCutShort) {
+		err = nil
+	}
+	v, ended := errors.AsType[*Violation](err)
+	c.spent = c.spent || err != nil
+	if crashed := c.crashed(); crashed != nil || ended {
+		res.add(cmp.Or(crashed, v)) // a crash explains why the other nodes do not converge
+		err, c.spent = nil, true
+	}
+	if res.Violations != nil {
+		res.Logs = c.logs()
+	}
+	return err
+}
+
+// serve runs the episodes of a trace, and fills in its result. The earlier ones are only the history of the last, so their wrong data and
+// replies do not count.
+func (c *cluster) serve(ctx context.Context, t *trace.Trace, o Options, res *Result) error {
+	episodes, before := t.Episodes(), 0
+	for i, episode := range episodes {
+		r := &run{cluster: c, Result: Result{Trace: episode}, recording: ctx, before: before, conns: map[string]*conn{}}
+		last := i == len(episodes)-1
+		if last {
+			r.options = o
+		}
+		err := r.execute()
+		for _, c := range r.all {
+			c.close()
+			res.Replies += c.state().answered
+			res.Clients = append(res.Clients, c.client())
+		}
+		for _, v := range r.Violations {
+			if last || v.Fatal() {
+				res.add(v)
+			}
+		}
+		res.Facts.Merge(r.Facts)
+		res.Refusal, res.Durations = r.Refusal, r.Durations
+		if c.setup.Virtual { // a run that has fallen back to real time must not look like one without replies
+			res.Transcript = r.Transcript
+		}
+		res.Trace, res.Stepped, res.Complete = r.Trace.After(episodes[:i]), last && r.Stepped, last && err == nil
+		if c.history, before = append(c.history, episode), before+len(episode.Steps)+1; err != nil || c.spent {
+			return err
+		}
+	}
+	return nil
+}
+
+// execute returns the violation that has ended the run, if any. Others are only recorded.
+func (r *run) execute() error {
+	r.promises = promisesOf(r.Trace, r.server.Catalog)
+	r.beginTranscript()
+	for _, phase := range []func() error{r.steps, r.drain, r.verify, r.reset} {
+		if err := phase(); err != nil {
+			r.Transcript.Data = nil
+			return err
+		}
+		r.Stepped, r.Transcript.Reached = true, r.at
+	}
+	reports := r.logged()
+	for _, v := range reports {
+		r.add(v)
+	}
+	if reports == nil {
+		r.record(nil)
+	}
+	if r.options.Fresh && r.server.Driver.Identity().FindsLeaks {
+		r.checkLeaks()
+	}
+	return nil
+}

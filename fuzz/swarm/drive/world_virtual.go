@@ -1,0 +1,126 @@
+package drive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/slotdiff/slotdiff/fuzz/input/effort"
+	"github.com/slotdiff/slotdiff/fuzz/input/trace"
+	"github.com/slotdiff/slotdiff/fuzz/virtual"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/internal/resources"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/breakpoints"
+)
+
+// virtualWorld runs a cluster in virtual time. A step takes no time there, unless it waits.
+type virtualWorld struct{ *virtual.World }
+
+func (w virtualWorld) start(n *node, spec oracle.NodeSpec) error {
+	spec.Directives = slices.Concat(spec.Directives, n.server.listed([][2]string{{virtual.AllocatorThread, "no"}}))
+	started, err := w.Start(n.server.Driver, spec)
+	if err == nil {
+		n.Node, n.control = started.Started, started
+	}
+	return err
+}
+
+func (w virtualWorld) open(c *conn) (socket, error) { return w.Dial(c.node.Addr(), c.receive) }
+
+func (w virtualWorld) await(c *conn, limit time.Duration) bool { return w.RunUntil(limit, c.isIdle) }
+
+func (w virtualWorld) deliver(_ *run, c *conn, s *trace.Step, _ bool) {
+	n := c.node.control.(*virtual.Node)
+	if s.Verb == trace.Eval && s.N > 0 {
+		n.LetClockRun()
+	}
+	w.RunUntil(deliveryWait, func() bool { return !n.Busy() })
+}
+
+// A run in virtual time never waits, so more concurrent runs than processors would only slow down the runs in real time. A reduction is a long chain
+// of short reruns, which must not wait for episodes.
+var (
+	rerunSlots   = semaphore.NewWeighted(int64(resources.CPUs()))
+	episodeSlots = semaphore.NewWeighted(int64(resources.CPUs()))
+)
+
+func (s *Server) virtualConfig(ctx context.Context, seed uint64, patience time.Duration) virtual.Config {
+	limit := slowdown.Limit(slowdown.With(ctx, s.Slowdown), patience)
+	return virtual.Config{Library: s.library, Seed: seed, TurnLimit: limit, ReadTimeout: Patience}
+}
+
+// halted returns the violation of a server that has stopped in virtual time. err is the cause with which the world has ended, or a timeout in it.
+func (c *cluster) halted(err error, o Options) *Violation {
+	var sought failure.Signature
+	if o.Patience == 0 { // a reduction must not slip from one to the other
+		sought = (&Violation{Check: o.Only}).Signature()
+	}
+	v := &Violation{Check: Turns, Cause: "a node stalls in virtual time", Detail: err.Error(), Waited: true}
+	if !virtual.IsHang(err, sought) {
+		return v
+	}
+	v.Check, v.Cause = Hang, "a node does not answer"
+	if stall, ok := errors.AsType[*virtual.StallError](err); ok {
+		if at := slices.IndexFunc(c.nodes, func(n *node) bool { return n.control == stall.Node }); at >= 0 {
+			v = c.nodes[at].violated(Hang, v.Cause, "%s does not end its turn", c.nodes[at].role)
+		}
+		v.Waited, v.Loops = true, stall.Loops
+	}
+	return v
+}
+
+func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Options) (_ *Result, failed error) {
+	res := &Result{Trace: t.With(nil), Spent: true}
+	slots := rerunSlots
+	if o.Queued {
+		slots = episodeSlots
+	}
+	if err := slots.Acquire(ctx, 1); err != nil {
+		return res, err
+	}
+	defer slots.Release(1)
+	_, end := effort.Begin(ctx)
+	defer end()
+	var watch *breakpoints.Watch
+	if o.Watched != nil {
+		var err error
+		if ctx, watch, err = o.Breakpoints.Watch(ctx, o.Watched); err != nil {
+			return res, err
+		}
+		defer func() {
+			res.Ran, err = watch.End()
+			failed = errors.Join(failed, err)
+		}()
+	}
+	w, err := virtual.New(ctx, s.virtualConfig(ctx, t.Seed, cmp.Or(o.Patience, Patience)))
+	if err != nil {
+		return res, err
+	}
+	defer w.Close()
+	c := &cluster{setup: t.Setup, server: s, world: virtualWorld{w}, patience: Patience, watch: watch, spent: true}
+	c.ctx, c.cancel = context.WithCancel(w.Context())
+	if err = c.form(reference); err == nil {
+		began := c.now()
+		err = c.serve(ctx, t, o, res)
+		res.Took = c.now().Sub(began)
+	}
+	if cause := context.Cause(w.Context()); cause != nil {
+		err, res.Stepped, res.Complete = cause, false, false
+	}
+	for i, v := range res.Violations {
+		if v.Check == Hang {
+			res.Violations[i] = c.halted(v, o)
+		}
+	}
+	if v, ok := errors.AsType[*Violation](err); ok && v.Check == Hang || errors.Is(err, virtual.ErrStalled) {
+		err = c.halted(err, o)
+	}
+	err = c.conclude(res, err)
+	return res, errors.Join(err, c.stop())
+}

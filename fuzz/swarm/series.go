@@ -1,0 +1,122 @@
+package swarm
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/oracle/breakpoints"
+)
+
+// Series is the engine of a gate. Its campaign's seeds are the numbers of the episodes.
+//
+// Invariant: an episode follows from the gate's seed and its own number, and mismatches reach triage in that order. If the target has breakpoints, it
+// also depends on the earlier episodes of its series.
+type Series struct {
+	*Engine
+	// gate ends when the gate is stopped. Triage then cuts its work short, and the affected episodes do not count as finished.
+	gate        context.Context
+	seed, first uint64
+	guide       *guide
+
+	mu       sync.Mutex
+	episodes map[uint64]*progress
+}
+
+// progress tracks one episode.
+type progress struct {
+	// examined is closed once triage has finished with the mismatches up to this episode.
+	examined chan struct{}
+	// open counts the episode's unfinished work: its run and its candidates.
+	open atomic.Int32
+}
+
+// Series returns the episodes of a seed starting with episode number first. If gate has the target's breakpoints, their hits aim the episodes.
+func (e *Engine) Series(gate context.Context, seed, first uint64) *Series {
+	s := &Series{Engine: e, gate: gate, seed: seed, first: first, episodes: map[uint64]*progress{}}
+	set := breakpoints.In(gate)
+	s.guide = newGuide(set, set.Lines(), first, s.seedOf)
+	close(s.progressOf(first - 1).examined)
+	return s
+}
+
+// CountsSeeds implements [campaign.Counting].
+func (*Series) CountsSeeds() {}
+
+func (s *Series) progressOf(n uint64) *progress {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.episodes[n] == nil {
+		s.episodes[n] = &progress{examined: make(chan struct{})}
+		s.episodes[n].open.Store(1)
+	}
+	return s.episodes[n]
+}
+
+// Next returns the number of the first episode that has no verdict.
+func (s *Series) Next() uint64 {
+	n := s.first
+	for s.progressOf(n).open.Load() == 0 {
+		n++
+	}
+	return n
+}
+
+// seedOf returns the seed of episode n. Its remainder modulo [draw.Period] counts up with n, as [campaign.Rotating] requires.
+func (s *Series) seedOf(n uint64) uint64 {
+	seed := campaign.EpisodeSeed(s.seed, n)
+	return seed - seed%draw.Period + (s.seed+n)%draw.Period
+}
+
+// Episode implements [campaign.Engine].
+func (s *Series) Episode(ctx context.Context, n uint64) (campaign.Stats, []triage.Candidate, error) {
+	earlier, own := s.progressOf(n-1), s.progressOf(n)
+	passOn := sync.OnceFunc(func() {
+		<-earlier.examined
+		close(own.examined)
+	})
+	var a aim
+	ran := func(h *hits) { s.guide.learn(n, h) }
+	if s.menu.Clocks.IsVirtual(s.seedOf(n)) {
+		a = s.guide.await(ctx, n)
+	} else { // it takes seconds, has no mismatch, and would run other lines the next time
+		go passOn()
+		ran(nil)
+		ran = func(*hits) {}
+	}
+	stats, found, err := s.aimedEpisode(ctx, s.seedOf(n), a, ran)
+	finish := func() {
+		if s.gate.Err() == nil && err == nil {
+			own.open.Add(-1)
+		}
+	}
+	defer finish()
+	for _, c := range found {
+		switch { // a subject is from the probe, which every part of a gate repeats
+		case c.Mismatch != nil:
+			own.open.Add(1)
+			c.Mismatch.Done = inTurn(c.Mismatch.Done, finish, passOn)
+		case c.Failure != nil:
+			own.open.Add(1)
+			c.Failure.Done = inTurn(c.Failure.Done, finish)
+		}
+	}
+	if slices.ContainsFunc(found, func(c triage.Candidate) bool { return c.Mismatch != nil }) {
+		<-earlier.examined
+	} else {
+		go passOn()
+	}
+	return stats, found, err
+}
+
+func inTurn(calls ...func()) func() {
+	return func() {
+		for _, call := range calls {
+			call()
+		}
+	}
+}

@@ -1,0 +1,9 @@
+package triage_test
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
+)
+
+func TestMain(m *testing.M) { setuptest.AtOnce(m, 16) }

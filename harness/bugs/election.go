@@ -1,0 +1,74 @@
+package bugs
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
+)
+
+// standsAgain reports whether a node gets the votes of two puppets, may be replaced by a puppet, and then has a reason for another election.
+// That puppet may have been marked as failed before it takes over.
+func standsAgain(steps []*scenario.Step) bool {
+	voters := map[string]bool{}
+	var reasons []string
+	for i, st := range steps {
+		switch words := wordsOf(st); {
+		case strings.HasPrefix(words, "send AUTH_ACK"):
+			voters[st.Actor] = true
+		case len(voters) > 1 && strings.HasPrefix(words, "set role=master"):
+			fails := "send FAIL about=$" + st.Actor + ".id"
+			if slices.ContainsFunc(steps[:i], func(earlier *scenario.Step) bool { return strings.HasPrefix(wordsOf(earlier), fails) }) {
+				return true
+			}
+			reasons = append(reasons, "CLUSTER FAILOVER", fails)
+		case slices.ContainsFunc(reasons, func(reason string) bool { return strings.HasPrefix(words, reason) }):
+			return true
+		}
+	}
+	return false
+}
+
+// failsOverDuringScript reports whether a manual failover, which waits for the master's offset, begins while a script has not been answered.
+func failsOverDuringScript(steps []*scenario.Step) bool {
+	running := map[string]bool{}
+	for _, st := range steps {
+		switch words := strings.ToUpper(wordsOf(st)); {
+		case strings.HasPrefix(words, "SEND EVAL"), strings.HasPrefix(words, "SEND FCALL"):
+			running[st.Actor] = true
+		case strings.HasPrefix(words, "RECV"):
+			delete(running, st.Actor)
+		case words == "CLUSTER FAILOVER" && len(running) > 0:
+			return true
+		}
+	}
+	return false
+}
+
+var (
+	ownMaster = lazyre.New(`(?m) myself,slave\S* (\S+)`)
+	// givesOffset matches a scripted master's answer to PSYNC.
+	givesOffset = inOrder(`answer .*\+(FULLRESYNC|CONTINUE)`)
+)
+
+// changesMaster reports whether CLUSTER REPLICATE gives a replica another master. The master in a nodes.conf is a puppet, so it counts only
+// if it sends data.
+func changesMaster(steps []*scenario.Step) bool {
+	masters := map[string]string{}
+	for _, st := range steps {
+		if m := ownMaster.FindStringSubmatch(strings.Join(st.Input, "\n")); m != nil && st.Actor == "node" && givesOffset(steps) {
+			masters[strings.Fields(wordsOf(st))[0]] = strings.ToUpper(m[1])
+		}
+		master, replicates := strings.CutPrefix(strings.ToUpper(strings.TrimPrefix(wordsOf(st), "send ")), "CLUSTER REPLICATE ")
+		if !replicates || len(st.Expect) > 0 && strings.HasPrefix(st.Expect[0], "-") {
+			continue
+		}
+		node, _, _ := strings.Cut(st.Actor, "/")
+		if former := masters[node]; former != "" && former != master {
+			return true
+		}
+		masters[node] = master
+	}
+	return false
+}

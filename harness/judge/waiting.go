@@ -1,0 +1,54 @@
+package judge
+
+import "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+
+// This file has the rulings of a campaign with --bugs, in which an unconfirmed failure is stored and waits for the next campaign.
+
+// ForCollection returns the trial as a campaign with --bugs counts it, with the runs of earlier campaigns added. The directory of bugs already says
+// which bugs are old, so less proof is needed: a failure is confirmed if every rerun has shown it, or if it has come back in a later campaign.
+// Without this rule, such a failure would stay unconfirmed in every nightly campaign.
+func (t Trial) ForCollection() Trial {
+	isSteady := t.Hits > 0 && t.Hits == t.Runs && t.Table.Seen.Target.Failure != ""
+	t.Runs, t.Hits = t.Runs+t.Table.Waited.Runs, t.Hits+t.Table.Waited.Hits
+	switch {
+	case t.OutOfTime || t.Table.OfReference:
+	case t.Ruling == Unconfirmed && isSteady:
+		t.Ruling = Confirmed
+	case (t.Ruling == Unconfirmed || t.Ruling == Rare) && t.hasReturned():
+		t.Ruling, t.Returned = Confirmed, true
+	}
+	return t
+}
+
+// hasReturned reports whether a failure that an earlier campaign left unconfirmed has shown again, and never on the reference. A slow measurement
+// needs more, because either of two equal builds is sometimes the slower one: it must have shown in [OftenEnough] reruns in all.
+func (t Trial) hasReturned() bool {
+	return t.Table.Waited.Hits > 0 && t.Shared == 0 && (t.Table.Duty != KeepUp || t.Hits >= OftenEnough)
+}
+
+// WaitingRuns is how many runs later campaigns give an unconfirmed failure, in all, before it lapses. A failure that comes in one run of four shows
+// in that many with a chance of 97 %.
+const WaitingRuns = 12
+
+// Wait counts the runs in which a failure that an earlier campaign left unconfirmed has not shown again. A run counts only if it got far enough to
+// show the failure.
+type Wait struct {
+	// Earlier counts the runs in earlier campaigns, and Runs those in this one.
+	Earlier, Runs int
+	// OutOfTime is set if the campaign has ended before its last run.
+	OutOfTime bool
+}
+
+// Outcome says what becomes of an unconfirmed failure that has not shown again. It is [outcome.Lapsed] after [WaitingRuns] runs,
+// [outcome.Unconfirmed] if the wait goes on, and [outcome.Stopped] if the campaign ran out of time before it gave the failure a run.
+func (w Wait) Outcome() outcome.Outcome {
+	switch {
+	case w.Earlier+w.Runs >= WaitingRuns:
+		return outcome.Lapsed
+	case w.Runs > 0:
+		return outcome.Unconfirmed
+	case w.OutOfTime:
+		return outcome.Stopped
+	}
+	return outcome.Undecided
+}

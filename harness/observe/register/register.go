@@ -1,0 +1,139 @@
+// Package register keeps the failures of a run or a campaign: every crash, hang, sanitizer's report and broken check of either build,
+// and the counts and rulings of their trials. It also keeps the entries of a run, which show whether all that was planned or seen has an
+// outcome (entries.go).
+//
+// Crashes and reports are recorded by the driver that starts the servers (watch.go), so no caller can overlook one. Engines add what only
+// they can see. The package decides nothing: package judge reads the counts, and enters its rulings (trials.go).
+//
+// A failure in a probe needs a ruling on that probe. Any other is covered by a ruling on its signature, because a reduction meets one
+// failure on hundreds of inputs. In a mixed cluster, a row belongs to the build that failed.
+//
+// Invariant: rows are only added, and [Register.Unruled] returns each crash, hang or report of the target until a ruling covers it.
+package register
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Register has the two builds of a run. It is safe for concurrent use, and its copies share their content.
+type Register struct {
+	Reference, Target *Build
+}
+
+// New returns an empty register.
+func New() Register { return Of(nil, nil) }
+
+// Of returns the register that watches two drivers. A driver that is nil or not watched gets a build with no rows.
+func Of(reference, target oracle.Driver) Register {
+	return Register{Reference: BuildOf(reference), Target: BuildOf(target)}
+}
+
+// Row is one failure of one server.
+type Row struct {
+	Signature failure.Signature
+	// Input is what the server was running.
+	Input *Input
+	// Step is the line or the number of the step at which the failure was noticed. It is zero before the first and after the last.
+	Step int
+	// Log is the server's log. Only the first row with each key has it.
+	Log string
+}
+
+// Build has the rows of one build.
+type Build struct {
+	mu   sync.Mutex
+	rows []Row
+	// examples has the index of the first row with each key.
+	examples map[failureKey]int
+	// running has the nodes that have not been stopped.
+	running map[*node]bool
+
+	trials // of the target only
+}
+
+// failureKey identifies a failure on one input, or on any input if that is empty.
+type failureKey struct{ input, place string }
+
+// key is equal for the rows that one ruling covers. Each probe has its own keys, because no other input may reach its failures.
+func (r Row) key() failureKey {
+	if r.Input.Probe {
+		return failureKey{r.Input.Name, r.Signature.Place()}
+	}
+	return failureKey{place: r.Signature.Place()}
+}
+
+func newBuild() *Build {
+	return &Build{examples: map[failureKey]int{}, running: map[*node]bool{}, trials: newTrials()}
+}
+
+// Add records a failure that an engine has seen in the run of a context, unless the driver has recorded it already.
+func (b *Build) Add(ctx context.Context, s failure.Signature, log string) { b.add(runIn(ctx), s, log) }
+
+func (b *Build) add(run *Run, s failure.Signature, log string) {
+	if s == "" || !run.note(b, s) {
+		return
+	}
+	row := Row{Signature: s, Input: run.input, Step: int(run.step.Load())}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if _, seen := b.examples[row.key()]; seen {
+		row.Input = &Input{Name: run.input.Name, Probe: run.input.Probe} // keeping every input of a long campaign would fill the heap
+	} else {
+		b.examples[row.key()], row.Log = len(b.rows), log
+	}
+	b.rows = append(b.rows, row)
+}
+
+// Has reports whether the build has failed with a signature.
+func (b *Build) Has(s failure.Signature) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for t := range b.examples {
+		if t.place == s.Place() {
+			return true
+		}
+	}
+	return false
+}
+
+// On returns the rows of the input with a name.
+func (b *Build) On(input string) (rows []Row) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, row := range b.rows {
+		if row.Input.Name == input {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// Unruled returns an example of each failure of the target that no ruling covers, first those that a file replays. It includes what
+// the running servers have logged.
+//
+// Broken checks are left to the engine that has seen them, because an input that a reduction tries may be invalid, and break one on a correct server.
+func (r Register) Unruled() (rows []Row) {
+	r.Reference.flush()
+	r.Target.flush()
+	b := r.Target
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	var withoutFile []Row
+	for _, at := range slices.Sorted(maps.Values(b.examples)) {
+		switch row := b.rows[at]; {
+		case !row.Signature.OfProcess() && !row.Signature.Halts() || b.covers(row):
+		case row.Input.Claimed != nil && row.Input.Claimed():
+		case row.Input.File == nil:
+			withoutFile = append(withoutFile, row)
+		default:
+			rows = append(rows, row)
+		}
+	}
+	return append(rows, withoutFile...)
+}

@@ -1,0 +1,9 @@
+package topology
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
+)
+
+func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }

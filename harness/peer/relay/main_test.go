@@ -1,0 +1,11 @@
+//go:build slow
+
+package relay_test
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
+)
+
+func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }

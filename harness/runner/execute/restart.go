@@ -1,0 +1,213 @@
+package execute
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/answer/mask"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/harness/runner/suite"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Proofs remembers which checks a server has already passed, such as a restart from a given nodes.conf, so that other cases need not repeat them.
+// The zero value is ready to use, and it is safe for concurrent use.
+type Proofs struct {
+	proofs sync.Map // state -> *proof
+}
+
+// proof is one check in [Proofs].
+type proof struct {
+	lock suite.Gate // admits one attempt at a time, and guards good
+	good bool       // an attempt has succeeded
+}
+
+// stateOf returns the cache key for a side, its server and the shape of a nodes.conf, which is the file without its numbers and names.
+func stateOf(w verdict.Source, d oracle.Driver, shape string) string {
+	return string(w) + "\n" + d.Identity().String() + "\n" + shape
+}
+
+// prove calls start, unless it has already succeeded for this state. Only one attempt runs at a time. Other callers wait, which does not count
+// against the time budget b, and make their own attempt if the first fails, because only success is cached.
+func (p *Proofs) prove(ctx context.Context, b *budget, state string, start func() error) error {
+	if p == nil {
+		return start()
+	}
+	entry, _ := p.proofs.LoadOrStore(state, &proof{lock: make(suite.Gate, 1)})
+	check := entry.(*proof)
+	b.pause()
+	err := check.lock.Enter(ctx)
+	b.resume()
+	if err != nil {
+		return err
+	}
+	defer check.lock.Leave()
+	if err = ctx.Err(); err == nil && !check.good {
+		err = start()
+		check.good = err == nil
+	}
+	return err
+}
+
+// saved is a nodes.conf that a node wrote.
+type saved struct {
+	node *node
+	id   string
+	conf []byte
+	// state is the key in [Proofs]. Files that differ only in ids, ports and numbers have the same key.
+	state string
+}
+
+// saveAll makes every running node write its nodes.conf, and returns those files.
+func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
+	var out []saved
+	for _, name := range s.order {
+		n := s.nodes[name]
+		if n.peer || n.missing&client.NoSaveConfig != 0 || n.driver == s.driver && s.server.Lacks.Has(feature.NodesConf) {
+			if err := s.restartInPlace(ctx, n); err != nil {
+				return nil, s.fault(err)
+			}
+			continue
+		}
+		if !n.reachable() || n.diskFull || len(n.unwritable) > 0 ||
+			!n.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) {
+			continue
+		}
+		if err := n.save(ctx, s.traits.RestrictsUser); err != nil {
+			return nil, s.fault(err)
+		}
+		if slices.ContainsFunc(n.spec.Directives, func(d [2]string) bool { return d[0] == "cluster-config-file" && d[1] != "nodes.conf" }) {
+			continue
+		}
+		conf, err := n.live.ReadFile("nodes.conf")
+		if err != nil {
+			return nil, s.fault(n.broken("after SAVECONFIG its nodes.conf cannot be read: %v", err))
+		}
+		out = append(out, saved{n, s.names.CurrentID(name), conf, stateOf(s.role, n.driver, s.confShape(conf))})
+	}
+	return out, nil
+}
+
+// startSaved starts a server from each saved nodes.conf that has not been checked yet: a node must be able to read what it writes. It runs
+// after the rest of the case has stopped. The peers in the file are dead, or reset with a new id (oracle/container), and the caller keeps
+// their ports reserved, so the server contacts no unrelated process.
+func (s *side) startSaved(ctx context.Context, files []saved, proven *Proofs) *verdict.Fault {
+	for _, f := range files {
+		if err := proven.prove(ctx, s.budget, f.state, func() error { return s.startFrom(ctx, f) }); err != nil {
+			return s.fault(err)
+		}
+	}
+	return nil
+}
+
+func (s *side) startFrom(ctx context.Context, f saved) error {
+	spec := f.node.spec
+	spec.Files = map[string][]byte{"nodes.conf": f.conf}
+	for _, d := range spec.Directives {
+		if acl := f.node.spec.Files[d[1]]; d[0] == "aclfile" && acl != nil { // a server does not start if its ACL file is missing
+			spec.Files[d[1]] = acl
+		}
+	}
+	spec.Shared = true
+	spec.Port = nil // the port may have been reused
+	if err := addModule(ctx, f.node.driver, &spec); err != nil {
+		return err
+	}
+	var live oracle.Node
+	start := func() error {
+		return s.throughGate(ctx, func() (err error) {
+			live, err = f.node.driver.Start(ctx, spec)
+			return err
+		})
+	}
+	err := start()
+	_, ended := errors.AsType[*oracle.ExitError](err)
+	if err != nil && !ended && ctx.Err() == nil {
+		err = start() // the machine may have been busy; a second timeout counts as a hang
+		_, ended = errors.AsType[*oracle.ExitError](err)
+	}
+	if err != nil {
+		if se, ok := errors.AsType[*oracle.StartError](err); ctx.Err() != nil || ok && !se.OfServer() {
+			return err
+		}
+		if crash := crashAtStart(ctx, f.node.name, err); crash != err {
+			return crash
+		}
+		fault := f.node.broken("it does not start again from the nodes.conf it wrote: %v\n%s", err, f.conf)
+		fault.Timing = !ended
+		return fault
+	}
+	defer func() { _ = live.Stop() }() // the driver's Close reports leftovers
+	c, err := client.Dial(ctx, live.Addr(), slowdown.Limit(ctx, replyTimeout))
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if err := f.node.logIn(c); err != nil {
+		return err
+	}
+	id, err := nodeID(c, f.node.missing)
+	if err != nil {
+		return err
+	}
+	if id != f.id {
+		return f.node.broken("started again from its nodes.conf it has the id %s, before %s", id, f.id)
+	}
+	return nil
+}
+
+var (
+	digits  = lazyre.New(`\d+`)
+	actorIn = lazyre.New(`\$\w+`)
+)
+
+// confShape returns a nodes.conf without its numbers, and without the names that the case gives its actors. A server that can read one file of a
+// shape is assumed to read all files of that shape.
+func (s *side) confShape(conf []byte) string {
+	lines := splitLines(string(conf))
+	for i, l := range lines {
+		lines[i] = s.names.Fold(l)
+	}
+	lines, _ = mask.Apply(mask.Context{Kind: "nodes.conf"}, lines)
+	return shapeOf(lines)
+}
+
+// shapeOf returns the shape of a nodes.conf whose ids and ports are already replaced by names such as $a.id. Numbers become 0, and the actors'
+// names become $, $$ and so on, in order of appearance. So the shape still shows which actors refer to each other.
+func shapeOf(lines []string) string {
+	bare := func(line string) string { return digits.ReplaceAllString(actorIn.ReplaceAllString(line, ""), "0") }
+	slices.SortStableFunc(lines, func(a, b string) int { return strings.Compare(bare(a), bare(b)) })
+	var actors []string
+	text := actorIn.ReplaceAllStringFunc(strings.Join(lines, "\n"), func(name string) string {
+		if !slices.Contains(actors, name) {
+			actors = append(actors, name)
+		}
+		return strings.Repeat("$", 1+slices.Index(actors, name))
+	})
+	return digits.ReplaceAllString(text, "0")
+}
+
+// restartInPlace kills a node of a case that runs on the target alone, and starts the node again in its own directory. It is for servers whose
+// state cannot be copied as a nodes.conf.
+func (s *side) restartInPlace(ctx context.Context, n *node) error {
+	if !s.targetOnly || n.down || n.frozen || !n.driver.Capabilities().Has(oracle.CapKill|oracle.CapRestart) {
+		return nil
+	}
+	n.closeConns()
+	n.down = true
+	err := n.live.Restart(ctx)
+	if se, ok := errors.AsType[*oracle.StartError](err); err == nil || ctx.Err() != nil || ok && !se.OfServer() {
+		return err
+	}
+	if crash := crashAtStart(ctx, n.name, err); crash != err {
+		return crash
+	}
+	return n.broken("it does not restart from its own state: %v", err)
+}

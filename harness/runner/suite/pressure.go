@@ -1,0 +1,86 @@
+package suite
+
+import (
+	"context"
+	"math"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/resources"
+)
+
+// pressure measures how busy the machine is. While it is high no further case begins, because its servers would miss the timing that cases
+// test.
+type pressure struct {
+	late     atomic.Int64 // the recent worst lateness of a timer, in nanoseconds
+	runnable atomic.Int64 // the moving average of runnable tasks, times 1000
+	running  atomic.Int64 // cases in progress
+	turn     sync.Mutex   // is held by the case that begins next
+	starts   Gate
+}
+
+const (
+	pressureTick = 10 * time.Millisecond
+	// tolerable is a fraction of the shortest delay that cases test, which is half a second.
+	tolerable = 100 * time.Millisecond
+	// crowd is how many runnable tasks one CPU may have. This shows overload before timers do, because the kernel favors tasks that sleep
+	// a lot, like the one that measures.
+	crowd = 12
+	// stagger is the time between two cases, in which the first reaches its first start. Without it, all waiting cases would begin at
+	// once.
+	stagger = time.Millisecond
+	// halfLife is the decay of both measurements.
+	halfLife = 300 * time.Millisecond
+)
+
+// watch measures until ctx ends.
+func (p *pressure) watch(ctx context.Context) {
+	t := time.NewTimer(pressureTick)
+	defer t.Stop()
+	for asked := time.Now(); ; asked = time.Now() {
+		select {
+		case <-t.C:
+		case <-ctx.Done():
+			return
+		}
+		took := time.Since(asked)
+		p.note(took-pressureTick, runnableTasks(), took)
+		t.Reset(pressureTick)
+	}
+}
+
+// note adds a sample that was taken elapsed after the last one.
+func (p *pressure) note(late time.Duration, runnable int, elapsed time.Duration) {
+	old := math.Exp2(-float64(elapsed) / float64(halfLife))
+	p.late.Store(int64(max(late, time.Duration(float64(p.late.Load())*old))))
+	p.runnable.Store(int64(float64(p.runnable.Load())*old + 1000*float64(runnable)*(1-old)))
+}
+
+// high reports whether another case would overload the machine, or could not start its first server anyway. The runnable tasks are
+// those of the host, so they are measured against all of its processors, whatever the limit of a container.
+func (p *pressure) high() bool {
+	return time.Duration(p.late.Load()) > tolerable || p.runnable.Load() > int64(1000*crowd*runtime.NumCPU()) || p.starts.full()
+}
+
+// begin waits until one more case may begin, or for the end of ctx.
+func (p *pressure) begin(ctx context.Context) {
+	p.turn.Lock()
+	defer p.turn.Unlock()
+	least := int64(2 * resources.CPUs())
+	for ctx.Err() == nil && p.high() && p.running.Load() >= least {
+		sleep(ctx, pressureTick)
+	}
+	p.running.Add(1)
+	sleep(ctx, stagger)
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
+
+func (p *pressure) end() { p.running.Add(-1) }

@@ -1,3 +1,0 @@
-// Package matrixtest has the tests of internal/harness/matrix that need the recorded cases or the runner. If they were in that package, they would
-// make go test compile the runner a second time.
-package matrixtest
