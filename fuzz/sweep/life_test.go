@@ -77,3 +77,26 @@ func TestWaitForATimeoutKeepsItsCondition(t *testing.T) {
 		}
 	}
 }
+
+// A write would race with the end of the child, which changes the slot statistics.
+func TestVariantsWaitForTheChildOfASnapshot(t *testing.T) {
+	t.Parallel()
+	reaped := func(st *scenario.Step) bool { return slices.Contains(st.Expect, "rdb_bgsave_in_progress:0") }
+	for name, before := range map[string]string{
+		"asm/lag_before_the_handoff":    "a INCR",
+		"asm/stream_of_writes":          "a SET",
+		"asm/import_buffers_the_stream": "", // a puppet sends the snapshot
+	} {
+		c, err := variantOf(t, name, "a function library")
+		if err != nil {
+			t.Fatal(err)
+		}
+		steps, next := c.StepList(), ""
+		if at := slices.IndexFunc(steps, reaped); at >= 0 {
+			next = steps[at+1].Text()
+		}
+		if !strings.HasPrefix(next, before) || (next == "") != (before == "") {
+			t.Errorf("%s: the wait is before %q, want %q", name, next, before)
+		}
+	}
+}

@@ -91,6 +91,7 @@ func newVariant(r *rand.Rand, c *scenario.Case) *variant {
 			v.steps()[i].Expect = st.Expect
 		}
 	}
+	v.awaitSnapshotChildren(c)
 	for i, st := range verb.Read(v.c) {
 		switch op := st.Op.(type) {
 		case *verb.StartNode:
@@ -105,6 +106,18 @@ func newVariant(r *rand.Rand, c *scenario.Case) *variant {
 	}
 	v.keys = v.drawKeys()
 	return v
+}
+
+// awaitSnapshotChildren adds a wait after each step in which a node's client reads the end of a slot migration's snapshot. Until Redis has
+// reaped the child that wrote it, the slot statistics count every write for that connection too. The variant must still have the steps of c.
+func (v *variant) awaitSnapshotChildren(c *scenario.Case) {
+	for i, st := range slices.Backward(verb.Read(c)) {
+		if st.Verb == nil || st.Verb.Where != verb.OnNode || !slices.Contains(st.Step.Expect, `  "SNAPSHOT-EOF"`) {
+			continue
+		}
+		node, _, _ := strings.Cut(st.Step.Actor, "/")
+		v.insert(i+1, caserun.AwaitLong(node+"/sweep", "INFO persistence | rdb_bgsave_in_progress", "rdb_bgsave_in_progress:0"))
+	}
 }
 
 func (v *variant) steps() []scenario.Step { return v.c.Sections[0].Steps }
