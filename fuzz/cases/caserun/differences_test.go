@@ -86,3 +86,12 @@ func TestFixesOfTheNodeAreHeldBack(t *testing.T) {
 		}
 	}
 }
+
+// The request of a node in handshake does not raise the current epoch, so the winner would vote in the epoch that it has won.
+func TestLaterRequestInAHandshakeIsHeldBack(t *testing.T) {
+	text := string(scenario.Format(caseOfBug(t, bugs.WinnerVotesAgain, "AUTH_REQUEST currentEpoch=4", "AUTH_REQUEST currentEpoch=5")))
+	c := casetest.Parse(t, "handshake.case", strings.Replace(text, "slave $q.id", "slave,handshake $q.id", 1))
+	if got := Hazard(c, bugs.Detect(oracle.RecordedRelease())); got != bugs.WinnerVotesAgain {
+		t.Errorf("it is held back as %q", got)
+	}
+}

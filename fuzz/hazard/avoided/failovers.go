@@ -56,7 +56,13 @@ func (w *failovers) asksTheWinner(core *cluster.Node, sender cluster.Sight, requ
 	myself, _ := core.See(core.ID())
 	epochs := core.Epochs()
 	mayVote := !core.Replica() && !myself.Slots.Empty() && epochs.Vote != w.won
-	return mayVote && !sender.Master.IsZero() && request.CurrentEpoch() == w.won && epochs.Current == w.won
+	if !mayVote || sender.Master.IsZero() || epochs.Current != w.won {
+		return false
+	}
+	if sender.Flags.Has(bus.FlagHandshake) { // its request does not raise the current epoch
+		return request.CurrentEpoch() >= w.won
+	}
+	return request.CurrentEpoch() == w.won
 }
 
 // handsOverBelow reports whether a master in the core's shard says that it replicates the core, at a config epoch below the core's.
@@ -64,7 +70,11 @@ func handsOverBelow(core *cluster.Node, sender cluster.Sight, packet bus.View) b
 	if !sender.Flags.Has(bus.FlagMaster) || packet.ReplicaOf() != core.ID() {
 		return false
 	}
-	if packet.ConfigEpoch() < sender.ConfigEpoch || packet.ConfigEpoch() >= core.Epochs().Config {
+	epoch := packet.ConfigEpoch()
+	if sender.Flags.Has(bus.FlagHandshake) { // Redis does not read the epochs of such a sender
+		epoch = 0
+	}
+	if epoch < sender.ConfigEpoch || epoch >= core.Epochs().Config {
 		return false
 	}
 	return viewOf(core, sender.ID).ShardID == core.ShardID()
