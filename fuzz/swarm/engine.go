@@ -22,7 +22,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 // Options say what an engine runs.
@@ -148,20 +147,14 @@ func (e *Engine) Close() error {
 }
 
 // Episode implements [campaign.Engine].
-func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
-	return e.aimedEpisode(ctx, seed, aim{}, func(*hits) {})
-}
-
-// aimedEpisode calls ran once the target has run the trace, with nil if that shows nothing about the watched lines.
-func (e *Engine) aimedEpisode(ctx context.Context, seed uint64, a aim, ran func(*hits)) (stats campaign.Stats, found []triage.Candidate, _ error) {
+func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats, found []triage.Candidate, _ error) {
 	e.running.Add(1)
 	defer e.running.Add(-1)
 	t := e.opts.Trace
 	var plan *reach.Plan
-	var drawn *trace.Trace
 	if t == nil {
-		drawn, plan = e.menu.Follow(seed, *cmp.Or(a.clue, &draw.Clue{}))
-		t, stats.Held = e.avoid(drawn, seed)
+		t, plan = e.menu.Trace(seed)
+		t, stats.Held = e.avoid(t, seed)
 		if !e.formats.Allow(t, e.opts.Target) {
 			t.Reference = nil
 			stats.Ruled.Add(outcome.Unavailable, 1)
@@ -169,21 +162,11 @@ func (e *Engine) aimedEpisode(ctx context.Context, seed uint64, a aim, ran func(
 	}
 	fresh := e.opts.Trace != nil || e.findsLeaks && seed%leakCheckEvery == 0
 	o := drive.Options{Fresh: fresh, Queued: !fresh, Transcribe: e.comparesAnswers()}
-	watching := o
-	watching.Breakpoints, watching.Watched = a.breakpoints, a.watched
-	res, err := e.run(ctx, e.target, t, watching)
-	if res.Ran != nil && len(t.Steps) == len(drawn.Steps) { // the plan has the numbers of the drawn steps
-		ran(&hits{t, plan, res.Ran})
-	} else {
-		ran(nil)
-	}
+	res, err := e.run(ctx, e.target, t, o)
 	stats.Commands, stats.Facts, stats.Digest = uint64(res.Replies), res.Facts, sha256.Sum256(t.Text())
 	defer e.ran.Add(1)
 	if plan != nil {
 		e.learn(&stats, reach.Read(plan, res, e.opts.Target.Catalog))
-	}
-	if a.clue != nil {
-		stats.Remarks = append(stats.Remarks, breakpoints.Aimed)
 	}
 	found = e.probed.Take()
 	var reference *drive.Result

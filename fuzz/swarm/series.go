@@ -9,19 +9,16 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 // Series is the engine of a gate. Its campaign's seeds are the numbers of the episodes.
 //
-// Invariant: an episode follows from the gate's seed and its own number, and mismatches reach triage in that order. If the target has breakpoints, it
-// also depends on the earlier episodes of its series.
+// Invariant: an episode follows from the gate's seed and its own number, and mismatches reach triage in that order.
 type Series struct {
 	*Engine
 	// gate ends when the gate is stopped. Triage then cuts its work short, and the affected episodes do not count as finished.
 	gate        context.Context
 	seed, first uint64
-	guide       *guide
 
 	mu       sync.Mutex
 	episodes map[uint64]*progress
@@ -35,11 +32,9 @@ type progress struct {
 	open atomic.Int32
 }
 
-// Series returns the episodes of a seed starting with episode number first. If gate has the target's breakpoints, their hits aim the episodes.
+// Series returns the episodes of a seed starting with episode number first.
 func (e *Engine) Series(gate context.Context, seed, first uint64) *Series {
 	s := &Series{Engine: e, gate: gate, seed: seed, first: first, episodes: map[uint64]*progress{}}
-	set := breakpoints.In(gate)
-	s.guide = newGuide(set, set.Lines(), first, s.seedOf)
 	close(s.progressOf(first - 1).examined)
 	return s
 }
@@ -79,16 +74,10 @@ func (s *Series) Episode(ctx context.Context, n uint64) (campaign.Stats, []triag
 		<-earlier.examined
 		close(own.examined)
 	})
-	var a aim
-	ran := func(h *hits) { s.guide.learn(n, h) }
-	if s.menu.Clocks.IsVirtual(s.seedOf(n)) {
-		a = s.guide.await(ctx, n)
-	} else { // it takes seconds, has no mismatch, and would run other lines the next time
+	if !s.menu.Clocks.IsVirtual(s.seedOf(n)) { // it takes seconds, and has no mismatch
 		go passOn()
-		ran(nil)
-		ran = func(*hits) {}
 	}
-	stats, found, err := s.aimedEpisode(ctx, s.seedOf(n), a, ran)
+	stats, found, err := s.Engine.Episode(ctx, s.seedOf(n))
 	finish := func() {
 		if s.gate.Err() == nil && err == nil {
 			own.open.Add(-1)

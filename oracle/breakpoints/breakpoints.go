@@ -55,8 +55,6 @@ type Set struct {
 type Line struct {
 	// Addresses are the beginnings of instructions. An address outside the program's code is never hit.
 	Addresses []uint64
-	// LeadsTo is nil for a changed line. For the first line of a function, it has the indexes in [Set.Lines] of the function's changed lines.
-	LeadsTo []int
 }
 
 // New compiles the library that servers preload to get breakpoints into dir, which must be private, empty and an absolute path.

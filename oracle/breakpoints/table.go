@@ -78,14 +78,6 @@ func (s *Set) Arm(program string, lines []Line) error {
 	return os.Rename(s.table(0)+".new", s.table(0))
 }
 
-// Lines returns what [Set.Arm] was given. It is nil if servers get no breakpoints. s may be nil.
-func (s *Set) Lines() []Line {
-	if s == nil || s.off.Load() {
-		return nil
-	}
-	return s.lines
-}
-
 // encode returns the contents of a breakpoint file for these addresses, with no hits yet.
 func (s *Set) encode(addresses []uint64) []byte {
 	var list []breakpoint

@@ -18,11 +18,8 @@ type Watch struct {
 	err   error
 }
 
-// Aimed is a campaign's remark on an episode that was generated from the breakpoint hits of earlier episodes, in order to reach a changed line.
-const Aimed = "the trace was aimed at a changed line"
-
 // Watch returns the context in which to start the servers that are to be watched. They get breakpoints only on lines, which are indexes into
-// [Set.Lines].
+// those of [Set.Arm].
 func (s *Set) Watch(ctx context.Context, lines []int) (context.Context, *Watch, error) {
 	var addresses []uint64
 	for _, i := range lines {

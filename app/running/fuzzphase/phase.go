@@ -21,7 +21,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/resources"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 // This file schedules the search, which is the episodes of one fuzzer, around the cases of the run.
@@ -48,8 +47,6 @@ type Options struct {
 	Campaign campaign.Options
 	// Change is the diff from the base commit to the target's source. It is empty if that is not known.
 	Change string
-	// Breakpoints is nil unless the changed lines of the target have breakpoints.
-	Breakpoints *breakpoints.Set
 	// AllowAdditions is --allow-additions. MeasuresCoverage is set if the run measures the coverage of the cases. Public is set if anybody may read
 	// the output, which then must not name the bugs of released builds.
 	AllowAdditions, MeasuresCoverage, Public bool

@@ -22,7 +22,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/plural"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 // This file runs the campaign of one fuzzer in a gate.
@@ -134,9 +133,6 @@ func (p *phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
 	}
 	if n := sum.Totals.Facts[outcome.Accepted]; n > 0 {
 		p.Out.Note(fmt.Sprintf("changed answers in fuzz %s that the baseline has accepted: %d", p.name, n))
-	}
-	if n := sum.Totals.Remarks[breakpoints.Aimed]; n > 0 {
-		p.Out.Note(fmt.Sprintf("fuzz %s aimed %s at changed lines that seldom ran", p.name, plural.Of(n, "episode")))
 	}
 	if sum.Unexamined > 0 {
 		p.leaveOut("fuzz " + p.name + " has left out " + sum.DescribeUnexamined() + ".")

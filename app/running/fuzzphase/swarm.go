@@ -14,7 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 const (
@@ -70,5 +69,5 @@ func openSwarm(ctx, limited context.Context, p *phase, opts *campaign.Options) (
 	}
 	opts.Triage.Bugs = env.Bugs
 	engine.Adjust(opts)
-	return engine.Series(breakpoints.With(limited, p.Breakpoints), p.Cases.Seed, p.First()), nil
+	return engine.Series(limited, p.Cases.Seed, p.First()), nil
 }

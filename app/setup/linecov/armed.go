@@ -47,29 +47,15 @@ func (b *Base) Arm(ctx context.Context, set *breakpoints.Set) (*Armed, error) {
 	}
 	p := &Armed{set, c.Changes, map[place][]uint64{}}
 	var lines []breakpoints.Line
-	for _, gap := range c.aims.Gaps {
+	for _, gap := range c.Gaps {
 		f := table.Profile[filepath.Join(b.Root, gap.File)]
-		var function breakpoints.Line
 		for _, n := range gap.Lines {
 			own := table.addresses[f.Lines[n]]
 			p.addresses[place{gap.File, n}] = own
-			function.LeadsTo = append(function.LeadsTo, len(lines))
 			lines = append(lines, breakpoints.Line{Addresses: own})
 		}
-		function.Addresses = table.addresses[f.firstLineOf(gap.Function)]
-		lines = append(lines, function)
 	}
 	return p, set.Arm(program, lines)
-}
-
-// firstLineOf returns the first line with code in a function, or nil.
-func (f *File) firstLineOf(function string) *Line {
-	for _, n := range f.Numbers() {
-		if f.Lines[n].Function == function {
-			return f.Lines[n]
-		}
-	}
-	return nil
 }
 
 // ownProgram finds the server among programs, which may include wrappers. It returns the program that has the most source files in the work tree, and

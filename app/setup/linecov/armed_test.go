@@ -126,12 +126,8 @@ func TestBreakpoints(t *testing.T) {
 		run(set.Inert().Env(t.Context(), os.Environ()), "./program word") // the reference's lines do not count
 		expect(negative, evidence.Gap{File: "main.c", Function: "main", Lines: []int{30}})
 
-		// The changed lines of each function come before its first line: helper has 0 to 2, work 3 and 4, and main 5 to 8.
-		// 7 is the statement after the deleted one. Neither it nor 8 is watched.
-		if lines := set.Lines(); len(lines) != 9 || !slices.Equal(lines[2].LeadsTo, []int{0, 1}) {
-			t.Fatalf("%s: lines %v", flags, lines)
-		}
-		ctx, watch, err := set.Watch(t.Context(), []int{0, 1, 2, 3, 4, 5, 6})
+		// helper has the lines 0 and 1, work 2, and main 3 and 4.
+		ctx, watch, err := set.Watch(t.Context(), []int{0, 1, 2, 3, 4})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -139,7 +135,7 @@ func TestBreakpoints(t *testing.T) {
 			watch.At(i + 1)
 			run(set.Env(ctx, os.Environ()), line)
 		}
-		if ran, err := watch.End(); err != nil || !maps.Equal(ran, map[int]int{0: 1, 2: 1, 3: 1, 4: 1, 5: 1, 6: 2}) {
+		if ran, err := watch.End(); err != nil || !maps.Equal(ran, map[int]int{0: 1, 2: 1, 3: 1, 4: 2}) {
 			t.Errorf("%s: the steps of the lines are %v, %v", flags, ran, err)
 		}
 		expect(negative)

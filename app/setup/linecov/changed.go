@@ -49,9 +49,6 @@ func (b *Base) IsUnchanged(ctx context.Context) bool {
 // comparison is the state of [Base.Changes].
 type comparison struct {
 	evidence.Changes
-	// aims has the changed lines, and also the statements next to deleted code. Breakpoints on those statements guide the swarm to the deletion, but a hit
-	// proves nothing about the deleted code, so Changes does not count them.
-	aims  evidence.Changes
 	root  string
 	files map[string]*File // by their paths below root
 	kinds map[string]bool  // the extensions of source files
@@ -125,7 +122,6 @@ func (c *comparison) add(ctx context.Context, b *Base, dir string, changes []cha
 
 func (c *comparison) addEdits(name string, f *File, e edits) {
 	addLines(&c.Changes, name, f, e.counted)
-	addLines(&c.aims, name, f, ascending(slices.Concat(e.counted, e.besideDeleted)))
 	if e.uncounted != nil {
 		c.Uncounted = append(c.Uncounted, evidence.Gap{File: name, Lines: e.uncounted})
 	}

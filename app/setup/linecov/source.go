@@ -30,8 +30,6 @@ type edits struct {
 	// deleted has the first line of each hunk that removes more code than it adds. No counter can show whether an input would have reached the removed
 	// code.
 	deleted []int
-	// besideDeleted has the nearest statement of each hunk that only removes code.
-	besideDeleted []int
 }
 
 // changedLines returns the edits in a diff of this file. The diff must have no context lines (--unified=0).
@@ -52,30 +50,26 @@ func (s source) changedLines(diff string) (e edits) {
 				found = append(found, s.inPlaceOf(n, indent(s.text[n])))
 			}
 		}
-		removed := removedCode(m[3])
-		if len(removed) > len(found) {
+		if removedCode(m[3]) > len(found) {
 			e.deleted = append(e.deleted, first)
-		}
-		if found == nil && removed != nil {
-			e.besideDeleted = append(e.besideDeleted, s.inPlaceOf(first, indent(removed[0])))
 		}
 		if found != nil && slices.Max(found) == 0 {
 			e.uncounted = append(e.uncounted, first)
 		}
 		e.counted = append(e.counted, found...)
 	}
-	e.counted, e.besideDeleted = ascending(e.counted), ascending(e.besideDeleted)
+	e.counted = ascending(e.counted)
 	return e
 }
 
-// removedCode returns the lines with code among those that a hunk removes, without their minus signs.
-func removedCode(lines string) (code []string) {
+// removedCode counts the lines with code among those that a hunk removes.
+func removedCode(lines string) (n int) {
 	for line := range strings.Lines(lines) {
 		if !noCode.MatchString(line[1:]) {
-			code = append(code, line[1:])
+			n++
 		}
 	}
-	return code
+	return n
 }
 
 // ascending returns each line number once, and leaves out zero.

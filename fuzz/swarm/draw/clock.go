@@ -45,11 +45,8 @@ func (e *episode) drawVirtualSetup(seed uint64) {
 			s.Start = slices.Concat(s.Start, directives)
 		}
 	}
-	if e.clue.nodes != nil {
-		s.Nodes, s.Start = e.clue.nodes, e.clue.start
-	}
 	e.setsTimers = s.AppendOnly() && e.Chance(timersChance)
-	if e.clue.nodes == nil && slices.Contains(e.events, automaticFailover) && e.Chance(threeShardsChance) {
+	if slices.Contains(e.events, automaticFailover) && e.Chance(threeShardsChance) {
 		s.Nodes = trace.ThreeShards
 		s.Start = append(slices.Clip(s.Start), [2]string{"cluster-node-timeout", strconv.Itoa(shortNodeTimeout)})
 		e.chosenEvents = append(e.chosenEvents, automaticFailover)

@@ -33,9 +33,6 @@ type episode struct {
 	possible []*event
 	// favored is empty in half of the episodes.
 	favored favorites
-	// clue is empty unless the episode is aimed at a changed line. kept has the calls of it that the act repeats.
-	clue Clue
-	kept []keptCall
 	// depth is the length of the longest pipeline.
 	depth int
 	// reshapes is set if an operator may break the cluster, and counts if clients increment the counter.
@@ -83,12 +80,9 @@ func some[T any](e *episode, p float64, list []T) []T {
 }
 
 // Trace draws a trace, which depends on the seed, and unless the menu is seeded, on what it has learned.
-func (m *Menu) Trace(seed uint64) (*trace.Trace, *reach.Plan) { return m.Follow(seed, Clue{}) }
-
-// Follow is like [Menu.Trace], but keeps much of a clue. The seed must be that of an episode in virtual time, unless the clue is empty.
-func (m *Menu) Follow(seed uint64, clue Clue) (*trace.Trace, *reach.Plan) {
+func (m *Menu) Trace(seed uint64) (*trace.Trace, *reach.Plan) {
 	e := &episode{Menu: m, tables: m.own, serving: trace.Master, backup: trace.Replica, opened: map[client]bool{}, sent: map[string]int{}}
-	e.listening, e.clue = map[client]bool{}, clue
+	e.listening = map[client]bool{}
 	e.Rand = rand.New(rand.NewPCG(seed, episodeStream))
 	if seed%2 == 1 {
 		e.favored = m.named
@@ -210,7 +204,7 @@ func (e *episode) drawCommands() {
 			}
 		}
 	}
-	favored := append(e.favoredCommands(), e.keepCalls()...)
+	favored := e.favoredCommands()
 	if e.newCommands != nil && e.Chance(newCommandChance) {
 		favored = append(favored, pick(e, e.newCommands...))
 	}
@@ -340,7 +334,6 @@ func (e *episode) drawDirectives() {
 	for _, d := range e.settings {
 		e.set(trace.All, d.name, pick(e, d.values...))
 	}
-	e.keepDirectives()
 	if e.Chance(lateAppendOnlyChance) {
 		e.set(trace.Master, "appendonly", "yes")
 	}
@@ -395,9 +388,6 @@ func (e *episode) drawChecks() {
 	// A restarted node must also load what it has appended to the files that it has found or repaired.
 	if e.restarted || e.setsTimers {
 		chances[trace.AfterRestart] = 1
-	}
-	for _, operation := range e.clue.checks {
-		chances[operation] = 1
 	}
 	operations = slices.DeleteFunc(operations, func(operation string) bool { return !e.Chance(chances[operation]) })
 	isCostly := func(operation string) bool { return operation != trace.AfterReload }

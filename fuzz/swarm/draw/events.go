@@ -103,7 +103,6 @@ func (e *episode) drawEvents() {
 	if len(named) > 0 && e.Chance(favoredChance) {
 		e.chosenEvents = append(e.chosenEvents, pick(e, named...))
 	}
-	e.keepEvents()
 	if at := slices.IndexFunc(e.chosenEvents, func(v *event) bool { return v.moves }); at >= 0 && !e.FailsOver() && e.Chance(keepsWritesChance) {
 		e.keepWritesThrough(e.chosenEvents[at])
 	}

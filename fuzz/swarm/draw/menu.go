@@ -3,7 +3,7 @@
 // Each trace has only a few of the commands, directives, connection modes and events that a server offers. That is swarm testing (Groce and others,
 // 2012): features interact more often when the others, which would undo their effects, are left out.
 //
-// Invariant: a trace depends only on its seed, its clue, the menu and, unless the menu is seeded, the coverage that the menu has learned.
+// Invariant: a trace depends only on its seed, the menu and, unless the menu is seeded, the coverage that the menu has learned.
 package draw
 
 import (

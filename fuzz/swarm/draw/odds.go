@@ -213,19 +213,6 @@ const (
 	favoredWeight = 3
 )
 
-// These apply in the episodes that follow a clue.
-const (
-	// keptChance is the chance of keeping each directive and event. What the line needs stays in the next clue, and the rest fades.
-	keptChance = 0.8
-	// keptPerAct limits the calls that an act takes from a pipeline, of which one has run the line.
-	keptPerAct = 2
-	// keptCallChance leaves most of the traffic to the commands that build up data.
-	keptCallChance = 0.15
-	// keptOptionChance is the chance of demanding each option of the clue's call, and optionTries how many calls are drawn to get them.
-	keptOptionChance = 0.8
-	optionTries      = 16
-)
-
 // These decide the events.
 const (
 	// keepsWritesChance still lets a few failovers and migrations overlap with kills, flushes and each other.

@@ -187,9 +187,6 @@ const maxCostly = 3
 
 // command returns a call of one of the episode's commands.
 func (e *episode) command() []string {
-	if call := e.keptCall(); call != nil {
-		return call
-	}
 	for range 8 {
 		from := e.keyed
 		if from == nil || e.side != nil && e.Chance(e.sideShare) {

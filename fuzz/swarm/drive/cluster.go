@@ -15,7 +15,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/topology"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 )
 
@@ -32,8 +31,6 @@ type cluster struct {
 	ctx      context.Context
 	cancel   context.CancelFunc
 	patience time.Duration
-	// watch learns which step begins. It is nil unless the run watches lines.
-	watch *breakpoints.Watch
 	// shutsDown is set while a node may exit without having crashed, and stepping until a trace's last step has ended.
 	shutsDown, stepping bool
 	// spent is set if the cluster cannot serve another trace. history has the episodes that it has served.

@@ -28,7 +28,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 // Check names what a cluster must do.
@@ -128,9 +127,6 @@ type Result struct {
 	Clients []Client
 	// Transcript has no answers unless the options ask for them, and the run was in virtual time.
 	Transcript answers.Transcript
-	// Ran has the watched lines that the run has executed, each with the number of the step in which it first did. Zero stands for the time
-	// before the first step, and a number after the last for the checks.
-	Ran map[int]int
 }
 
 // Find returns the violation with a signature, or nil.
@@ -187,9 +183,6 @@ type Options struct {
 	// Transcribe asks for [Result].Transcript. Until, unless it is zero, then ends the run after that step.
 	Transcribe bool
 	Until      int
-	// Watched asks for [Result].Ran in virtual time. It has indexes of the lines of Breakpoints.
-	Watched     []int
-	Breakpoints *breakpoints.Set
 }
 
 // run is an episode in progress.

@@ -21,11 +21,9 @@ func (r *run) steps() error {
 	r.prepare()
 	defer register.At(r.recording, 0)
 	defer r.endLoad()
-	defer r.watch.At(r.before + len(r.Trace.Steps) + 1)
 	for i := range r.Trace.Steps {
 		r.at = r.before + i + 1
 		register.At(r.recording, r.at)
-		r.watch.At(r.at)
 		began := r.now()
 		err := cmp.Or(r.step(&r.Trace.Steps[i]), r.ctx.Err())
 		r.Durations = append(r.Durations, r.now().Sub(began))

@@ -16,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 // virtualWorld runs a cluster in virtual time. A step takes no time there, unless it waits.
@@ -87,23 +86,12 @@ func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Opt
 	defer slots.Release(1)
 	_, end := effort.Begin(ctx)
 	defer end()
-	var watch *breakpoints.Watch
-	if o.Watched != nil {
-		var err error
-		if ctx, watch, err = o.Breakpoints.Watch(ctx, o.Watched); err != nil {
-			return res, err
-		}
-		defer func() {
-			res.Ran, err = watch.End()
-			failed = errors.Join(failed, err)
-		}()
-	}
 	w, err := virtual.New(ctx, s.virtualConfig(ctx, t.Seed, cmp.Or(o.Patience, Patience)))
 	if err != nil {
 		return res, err
 	}
 	defer w.Close()
-	c := &cluster{setup: t.Setup, server: s, world: virtualWorld{w}, patience: Patience, watch: watch, spent: true}
+	c := &cluster{setup: t.Setup, server: s, world: virtualWorld{w}, patience: Patience, spent: true}
 	c.ctx, c.cancel = context.WithCancel(w.Context())
 	if err = c.form(reference); err == nil {
 		began := c.now()
