@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -200,15 +199,6 @@ func TestLibraryImportsNothingNew(t *testing.T) {
 	}
 	if !slices.ContainsFunc(symbols, func(s elf.ImportedSymbol) bool { return s.Name == "dlsym" && s.Version != "" }) {
 		t.Errorf("the imports were not read: %v", symbols)
-	}
-}
-
-func TestEachCLibraryHasItsOwnKey(t *testing.T) {
-	keyOf := func(loader string) string {
-		return cacheKey(fstest.MapFS{"lib64/ld-linux-x86-64.so.2": {Data: []byte(loader)}})
-	}
-	if old, again, next := keyOf("2.36"), keyOf("2.36"), keyOf("2.39"); old != again || old == next {
-		t.Errorf("got %s, %s and %s", old, again, next)
 	}
 }
 

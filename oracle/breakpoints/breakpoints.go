@@ -7,11 +7,10 @@ package breakpoints
 
 import (
 	"context"
-	_ "embed"
+	"embed"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -19,12 +18,13 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/slotdiff/slotdiff/internal/cc"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/runenv"
 )
 
 //go:embed preload/breakpoint.c
-var source string
+var sources embed.FS
 
 // Set has the breakpoints of one build. It is safe for concurrent use.
 type Set struct {
@@ -65,16 +65,10 @@ func New(ctx context.Context, dir string) (*Set, error) {
 	case strings.ContainsAny(dir, " :"):
 		return nil, fmt.Errorf("the loader cannot preload from %q, which has a blank or a colon", dir)
 	}
-	cc, err := exec.LookPath("cc")
-	if err != nil {
-		return nil, errors.New("there is no C compiler (cc) on the PATH")
-	}
 	s := &Set{dir: dir, off: new(atomic.Bool), watched: map[uint64]bool{}}
-	cmd := exec.CommandContext(ctx, cc, "-std=gnu11", "-D_GNU_SOURCE", "-U_FORTIFY_SOURCE", "-O1", "-fPIC", "-fvisibility=hidden", "-shared",
-		"-o", s.library(), "-x", "c", "-", "-ldl")
-	cmd.Stdin = strings.NewReader(source)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("cc cannot compile their library: %w: %.200s", err, strings.Join(strings.Fields(string(out)), " "))
+	args := strings.Fields("-std=gnu11 -D_GNU_SOURCE -U_FORTIFY_SOURCE -O1 -fvisibility=hidden preload/breakpoint.c -ldl")
+	if err := cc.Compile(ctx, s.library(), sources, args...); err != nil {
+		return nil, err
 	}
 	if err := os.WriteFile(s.table(emptyTable), nil, 0o600); err != nil {
 		return nil, err

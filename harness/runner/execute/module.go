@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/runner/testmodule"
+	"github.com/slotdiff/slotdiff/internal/cc"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -16,7 +17,7 @@ func addModule(ctx context.Context, driver oracle.Driver, spec *oracle.NodeSpec)
 		return nil
 	}
 	module, err := testmodule.Build(ctx)
-	if errors.Is(err, testmodule.ErrNoCompiler) {
+	if errors.Is(err, cc.ErrNoCompiler) {
 		return &oracle.NeedError{Need: oracle.CapModule, Driver: driver.Identity().Short(), Detail: err.Error()}
 	}
 	if spec.Files == nil {

@@ -4,18 +4,11 @@ package testmodule
 
 import (
 	"context"
-	"crypto/sha256"
-	_ "embed"
-	"encoding/hex"
-	"errors"
+	"embed"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
-	"runtime"
-	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/cc"
 )
 
 // Name is the module's file name in a node's directory, and Path is the value for loadmodule.
@@ -25,45 +18,13 @@ const (
 )
 
 //go:embed slotdiff.c.txt
-var source string
+var sources embed.FS
 
-// ErrNoCompiler means that the module cannot be built on this machine.
-var ErrNoCompiler = errors.New("no C compiler (cc) on PATH to build the module " + Name)
-
-// Build returns the module for this machine. It is kept in the user's cache directory.
+// Build returns the module for this machine.
 func Build(ctx context.Context) ([]byte, error) {
-	cache, err := os.UserCacheDir()
+	path, err := cc.Cached(ctx, sources, "-O2", "-x", "c", "slotdiff.c.txt")
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("build the module %s: %w", Name, err)
 	}
-	sum := sha256.Sum256([]byte(runtime.GOOS + runtime.GOARCH + source))
-	kept := filepath.Join(cache, "slotdiff", "modules", hex.EncodeToString(sum[:8])+".so")
-	if b, err := os.ReadFile(kept); err == nil {
-		return b, nil
-	}
-	cc, err := exec.LookPath("cc")
-	if err != nil {
-		return nil, ErrNoCompiler
-	}
-	if err := fileutil.MakeCache(filepath.Dir(kept)); err != nil {
-		return nil, err
-	}
-	tmp, err := os.CreateTemp(filepath.Dir(kept), "new-*.so")
-	if err != nil {
-		return nil, err
-	}
-	defer os.Remove(tmp.Name())
-	if err := tmp.Close(); err != nil {
-		return nil, err
-	}
-	cmd := exec.CommandContext(ctx, cc, "-shared", "-fPIC", "-O2", "-o", tmp.Name(), "-x", "c", "-")
-	cmd.Stdin = strings.NewReader(source)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("build %s: %w\n%s", Name, err, out)
-	}
-	b, err := os.ReadFile(tmp.Name())
-	if err != nil {
-		return nil, err
-	}
-	return b, os.Rename(tmp.Name(), kept)
+	return os.ReadFile(path)
 }

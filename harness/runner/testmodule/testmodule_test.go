@@ -6,13 +6,15 @@ import (
 	"bytes"
 	"errors"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/cc"
 )
 
 // The module is built once and kept.
 func TestBuild(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	first, err := Build(t.Context())
-	if errors.Is(err, ErrNoCompiler) {
+	if errors.Is(err, cc.ErrNoCompiler) {
 		t.Skip(err)
 	}
 	if err != nil {
@@ -26,7 +28,7 @@ func TestBuild(t *testing.T) {
 		t.Errorf("the second time: %d bytes, %v", len(again), err)
 	}
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	if _, err := Build(t.Context()); !errors.Is(err, ErrNoCompiler) {
+	if _, err := Build(t.Context()); !errors.Is(err, cc.ErrNoCompiler) {
 		t.Errorf("without a compiler: %v", err)
 	}
 }
