@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/runner/execute"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
@@ -44,7 +45,7 @@ type Engine struct {
 	env    campaign.Env
 	lanes  []*lane
 	solos  []*solo
-	proven proven
+	proven execute.Proofs
 	quirks *quirks.List
 	gaps   gaps
 	hidden state.Hidden

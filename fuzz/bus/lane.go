@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/harness/runner/execute"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -51,7 +52,7 @@ type lane struct {
 	settle time.Duration
 	// oracleAnswers, if not nil, records what the oracle last showed in each place; see [difference].
 	oracleAnswers map[string]string
-	proven        *proven
+	proven        *execute.Proofs
 	// corrupts is shared by all lanes, and set once the oracle has shown corrupt memory in an episode. The model has then missed an unsafe input,
 	// which any episode may contain, so every episode gets fresh servers.
 	corrupts *atomic.Bool
@@ -66,7 +67,7 @@ type lane struct {
 
 var sideNames = [2]string{"oracle", "target"}
 
-func newLane(o, t oracle.Driver, g *gaps, p *proven, corrupts *atomic.Bool, known *quirks.List) (*lane, error) {
+func newLane(o, t oracle.Driver, g *gaps, p *execute.Proofs, corrupts *atomic.Bool, known *quirks.List) (*lane, error) {
 	ln := &lane{proven: p, corrupts: corrupts, quirks: known, gaps: g}
 	for i, d := range []oracle.Driver{o, t} {
 		ln.sides[i] = &side{name: sideNames[i], driver: d, gaps: g, newLink: make(chan struct{}), Bindings: busgen.Bindings{Ports: &ln.ports}}

@@ -1,6 +1,7 @@
 package bus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,29 +12,13 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/harness/runner/execute"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
-
-// proven remembers the shapes of nodes.conf from which a server has restarted. A server parses the file field by field, so a file is known to load
-// once each of its shapes has loaded. It is safe for concurrent use.
-type proven struct {
-	seen sync.Map // by side and shape
-}
-
-// unproven lists the shapes of a file from which no server has started yet. The caller adds them after a successful start.
-func (p *proven) unproven(side, conf string) []string {
-	return slices.DeleteFunc(shapes(conf), func(shape string) bool { _, ok := p.seen.Load(side + shape); return ok })
-}
-
-func (p *proven) add(side string, shapes []string) {
-	for _, shape := range shapes {
-		p.seen.Store(side+shape, true)
-	}
-}
 
 var (
 	hexID  = lazyre.New(`[0-9a-z]{40}`)
@@ -42,7 +27,7 @@ var (
 )
 
 // shapes returns the features of a file without its numbers and IDs: the forms of addresses, each flag, and each line's combination of
-// role, master, slots and uniqueness.
+// role, master, slots and uniqueness. A server parses the file field by field, so a file is known to load once each of its shapes has loaded.
 func shapes(conf string) []string {
 	lines := strings.Split(strings.TrimSpace(conf), "\n")
 	ids := map[string]int{}
@@ -87,6 +72,8 @@ func plainShape(s string) string {
 	return number.ReplaceAllString(hexID.ReplaceAllString(s, "<id>"), "0")
 }
 
+var errNoRestart = errors.New("the server does not restart")
+
 // restarts starts a server from the nodes.conf of either side, unless its shape has been proven.
 func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 	var failed [2]*failure
@@ -102,18 +89,17 @@ func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 			return nil, fmt.Errorf("fuzz bus: %s: %w", s.name, err)
 		}
 		confs[i] = conf
-		fresh := ln.proven.unproven(s.name, string(conf))
-		if len(fresh) == 0 {
-			continue
-		}
-		d, err := s.startsFrom(ctx, conf, s.ID)
-		if err != nil {
-			return nil, err
-		}
-		if d.none() {
-			ln.proven.add(s.name, fresh)
-		} else {
-			failed[i] = &failure{kind, d, op}
+		check := sync.OnceValue(func() error {
+			d, err := s.startsFrom(ctx, conf, s.ID)
+			if err == nil && !d.none() {
+				failed[i], err = &failure{kind, d, op}, errNoRestart
+			}
+			return err
+		})
+		for _, shape := range shapes(string(conf)) {
+			if err := ln.proven.Prove(ctx, s.name+shape, check); err != nil && failed[i] == nil {
+				return nil, err
+			}
 		}
 	}
 	// Whether a file loads can depend on the order of its lines, which is random. The files have just been found equal otherwise, so the side that
@@ -134,33 +120,17 @@ func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 // startsFrom starts another server from a node's nodes.conf. It returns a difference unless the server comes up as the node that wrote it.
 func (s *side) startsFrom(ctx context.Context, conf []byte, writer bus.ID) (difference, error) {
 	wrong := func(format string, args ...any) difference { return s.broke(" ", fmt.Sprintf(format, args...)) }
-	n, err := s.driver.Start(ctx, oracle.NodeSpec{
-		Name: restarted, Directives: s.directives(), Files: map[string][]byte{"nodes.conf": conf},
-	})
-	if ctx.Err() != nil {
-		if err == nil {
-			_ = n.Stop() // the driver's Close reports leftovers
-		}
-		return difference{}, ctx.Err()
-	}
-	if err != nil {
-		if se, ok := errors.AsType[*oracle.StartError](err); ok && !se.OfServer() {
-			return difference{}, err
-		}
-		return wrong("does not start from its nodes.conf: %s\n%s", refusal(err), s.fold(string(conf))), nil
-	}
-	second := &side{name: s.name, driver: s.driver, gaps: s.gaps, node: n, newLink: make(chan struct{})}
-	defer second.stop()
-	var id bus.ID
-	if err = second.connect(); err == nil {
-		id, err = second.myID()
-	}
+	spec := oracle.NodeSpec{Name: restarted, Directives: s.directives(), Files: map[string][]byte{"nodes.conf": conf}}
+	again, err := execute.StartAgain(ctx, func() (oracle.Node, error) { return s.driver.Start(ctx, spec) },
+		func(c *client.Conn) (string, error) { return c.Text("CLUSTER", "MYID") })
 	switch {
-	case ctx.Err() != nil:
-		return difference{}, ctx.Err()
-	case err != nil:
-		return wrong("does not answer once it has started from its nodes.conf: %v\n%s", err, s.fold(string(conf))), nil
-	case id != writer:
+	case err != nil, ctx.Err() != nil:
+		return difference{}, cmp.Or(ctx.Err(), err)
+	case again.Refused != nil:
+		return wrong("does not start from its nodes.conf: %s\n%s", refusal(again.Refused), s.fold(string(conf))), nil
+	case again.Silent != nil:
+		return wrong("does not answer once it has started from its nodes.conf: %v\n%s", again.Silent, s.fold(string(conf))), nil
+	case again.ID != string(writer[:]):
 		return wrong("starts from its nodes.conf as another node"), nil
 	}
 	return difference{}, nil

@@ -34,8 +34,13 @@ func stateOf(w verdict.Source, d oracle.Driver, shape string) string {
 	return string(w) + "\n" + d.Identity().String() + "\n" + shape
 }
 
-// prove calls start, unless it has already succeeded for this state. Only one attempt runs at a time. Other callers wait, which does not count
-// against the time budget b, and make their own attempt if the first fails, because only success is cached.
+// Prove calls start, unless it has already succeeded for this state. Only one attempt runs at a time. Other callers wait, and make their own
+// attempt if the first fails, because only success is cached.
+func (p *Proofs) Prove(ctx context.Context, state string, start func() error) error {
+	return p.prove(ctx, nil, state, start)
+}
+
+// prove is [Proofs.Prove], whose wait does not count against the time budget b.
 func (p *Proofs) prove(ctx context.Context, b *budget, state string, start func() error) error {
 	if p == nil {
 		return start()
@@ -120,47 +125,69 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 	if err := addModule(ctx, f.node.driver, &spec); err != nil {
 		return err
 	}
-	var live oracle.Node
-	start := func() error {
-		return s.throughGate(ctx, func() (err error) {
+	start := func() (live oracle.Node, err error) {
+		err = s.throughGate(ctx, func() (err error) {
 			live, err = f.node.driver.Start(ctx, spec)
 			return err
 		})
+		return live, err
 	}
-	err := start()
-	_, ended := errors.AsType[*oracle.ExitError](err)
-	if err != nil && !ended && ctx.Err() == nil {
-		err = start() // the machine may have been busy; a second timeout counts as a hang
-		_, ended = errors.AsType[*oracle.ExitError](err)
-	}
-	if err != nil {
-		if se, ok := errors.AsType[*oracle.StartError](err); ctx.Err() != nil || ok && !se.OfServer() {
-			return err
+	again, err := StartAgain(ctx, start, func(c *client.Conn) (string, error) {
+		if err := f.node.logIn(c); err != nil {
+			return "", err
 		}
-		if crash := crashAtStart(ctx, f.node.name, err); crash != err {
+		return nodeID(c, f.node.missing)
+	})
+	switch {
+	case err != nil:
+		return err
+	case again.Refused != nil:
+		if crash := crashAtStart(ctx, f.node.name, again.Refused); crash != again.Refused {
 			return crash
 		}
-		fault := f.node.broken("it does not start again from the nodes.conf it wrote: %v\n%s", err, f.conf)
-		fault.Timing = !ended
+		fault := f.node.broken("it does not start again from the nodes.conf it wrote: %v\n%s", again.Refused, f.conf)
+		fault.Timing = !hasEnded(again.Refused)
 		return fault
+	case again.Silent != nil:
+		return again.Silent
+	case again.ID != f.id:
+		return f.node.broken("started again from its nodes.conf it has the id %s, before %s", again.ID, f.id)
+	}
+	return nil
+}
+
+// Restarted is what a server did when it was started from a saved nodes.conf. One of its fields is set.
+type Restarted struct {
+	// Refused is why it did not start, and Silent why it did not answer once it had.
+	Refused, Silent error
+	ID              string
+}
+
+// StartAgain starts a server from a saved nodes.conf, reads its id, and stops it. An error is a fault of the machine, not of the server.
+func StartAgain(ctx context.Context, start func() (oracle.Node, error), readID func(*client.Conn) (string, error)) (r Restarted, _ error) {
+	live, err := start()
+	if err != nil && !hasEnded(err) && ctx.Err() == nil {
+		live, err = start() // the machine may have been busy; a second timeout counts as a hang
+	}
+	if se, ok := errors.AsType[*oracle.StartError](err); ok && !se.OfServer() {
+		return r, err
+	}
+	if err != nil {
+		return Restarted{Refused: err}, ctx.Err()
 	}
 	defer func() { _ = live.Stop() }() // the driver's Close reports leftovers
 	c, err := client.Dial(ctx, live.Addr(), slowdown.Limit(ctx, replyTimeout))
-	if err != nil {
-		return err
+	if err == nil {
+		defer c.Close()
+		r.ID, err = readID(c)
 	}
-	defer c.Close()
-	if err := f.node.logIn(c); err != nil {
-		return err
-	}
-	id, err := nodeID(c, f.node.missing)
-	if err != nil {
-		return err
-	}
-	if id != f.id {
-		return f.node.broken("started again from its nodes.conf it has the id %s, before %s", id, f.id)
-	}
-	return nil
+	r.Silent = err
+	return r, nil
+}
+
+func hasEnded(err error) bool {
+	_, ended := errors.AsType[*oracle.ExitError](err)
+	return ended
 }
 
 var (
