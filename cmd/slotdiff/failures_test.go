@@ -18,11 +18,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
-	"github.com/slotdiff/slotdiff/tests/flawed"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 // marker is in the report of every crash of a flawed server.
-var marker = strings.Fields(flawed.Panic)[0]
+var marker = strings.Fields(faulty.Panic)[0]
 
 // inProbe is a line of a script that crashes on the nodes.conf of the feature probe.
 const inProbe = "! grep -qs 5107d1ff nodes.conf || crash"
@@ -35,7 +35,7 @@ func failing(t *testing.T, spec, before, after string) string {
 		server = "exec " + server
 	}
 	path := filepath.Join(t.TempDir(), "server")
-	crash := fmt.Sprintf(`crash() { printf 'panic: %s\n\ngoroutine 1 [running]:\nmain.f()\n\t/f.go:1 +0x1\n'; exit 2; }`, flawed.Panic)
+	crash := fmt.Sprintf(`crash() { printf 'panic: %s\n\ngoroutine 1 [running]:\nmain.f()\n\t/f.go:1 +0x1\n'; exit 2; }`, faulty.Panic)
 	setuptest.WriteProgram(t, path, strings.Join([]string{"#!/bin/sh", crash, before, server, after, ""}, "\n"))
 	return "cmd:" + path
 }
@@ -52,7 +52,7 @@ func TestNoFailureGoesUnjudged(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	spec := buildMock(t)
-	sound := spec(flawed.Server{})
+	sound := spec(faulty.Server{})
 	var rows errgroup.Group
 	rows.SetLimit(2) // each starts dozens of servers at once
 	run := func(name string, row func(*testing.T)) { rows.Go(func() error { t.Run(name, row); return nil }) }
@@ -70,9 +70,9 @@ func TestNoFailureGoesUnjudged(t *testing.T) {
 	} {
 		for place, build := range map[string]func() string{
 			"probe":   func() string { return failing(t, sound, inProbe, "") },
-			"episode": func() string { return spec(flawed.Server{Crashes: c.trigger}) },
+			"episode": func() string { return spec(faulty.Server{Crashes: c.trigger}) },
 			"rerun": func() string {
-				return spec(flawed.Server{Crashes: c.trigger, FirstCrash: filepath.Join(t.TempDir(), "crashed")})
+				return spec(faulty.Server{Crashes: c.trigger, FirstCrash: filepath.Join(t.TempDir(), "crashed")})
 			},
 			"exit": func() string {
 				return failing(t, sound, "", "test $? = 0 || exit; echo '==7==Processing thread 7.'; crash")
@@ -104,7 +104,7 @@ func TestNoFailureGoesUnjudged(t *testing.T) {
 func TestTurnsPublishNoShippedCrash(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
-	w, server := publicWorkspace(t), buildMock(t)(flawed.Server{Crashes: "SET"})
+	w, server := publicWorkspace(t), buildMock(t)(faulty.Server{Crashes: "SET"})
 	code, out := w.tool(t, "fuzz", "--fuzzers=commands,cases", "--parallel=1", "--max-time=10s", "--new", "--oracle", server, "--target", server)
 	files := setuptest.FilesWith(t, w.dir, marker)
 	if code == outcome.ExitDifferent || files != nil || strings.Contains(out, marker) || !strings.Contains(out, "withheld") {
@@ -117,7 +117,7 @@ func TestOldReportHidesNoNewOneFromTheSwarm(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	const report = `case $1 in */master*) echo '%[1]s.c:7:3: runtime error: signed integer overflow' >&2;; esac;`
-	sound, w := buildMock(t)(flawed.Server{}), plainWorkspace(t)
+	sound, w := buildMock(t)(faulty.Server{}), plainWorkspace(t)
 	old, next := failing(t, sound, fmt.Sprintf(report, "aged"), ""), failing(t, sound, fmt.Sprintf(report, "aged")+fmt.Sprintf(report, "fresh"), "")
 	w.write(t, "one.trace", "swarm 1\nnodes master\nmaster/c do PING\n")
 	code, out := w.tool(t, "fuzz", "swarm", "--replay", "one.trace", "--execs", "1", "--new", "--oracle", old, "--target", next)
@@ -130,7 +130,7 @@ func TestWhatARunWithholds(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	spec := buildMock(t)
-	sound, crashing := spec(flawed.Server{}), spec(flawed.Server{Crashes: "STRLEN"})
+	sound, crashing := spec(faulty.Server{}), spec(faulty.Server{Crashes: "STRLEN"})
 	once := failing(t, sound, fmt.Sprintf(`case $1 in */a.*) ! mkdir %s/crashed || crash;; esac`, t.TempDir()), "")
 	for what, tc := range map[string]struct {
 		args []string
@@ -138,7 +138,7 @@ func TestWhatARunWithholds(t *testing.T) {
 	}{
 		"a crash that came once":           {[]string{"--new", "--oracle", sound, "--target", once}, outcome.ExitInconclusive},
 		"a crash without a reference":      {[]string{"--oracle", "recorded", "--target", crashing}, outcome.ExitDifferent},
-		"one that the reference has later": {[]string{"two.case", "--new", "--oracle", spec(flawed.Server{Crashes: "LLEN"}), "--target", crashing}, outcome.ExitDifferent},
+		"one that the reference has later": {[]string{"two.case", "--new", "--oracle", spec(faulty.Server{Crashes: "LLEN"}), "--target", crashing}, outcome.ExitDifferent},
 	} {
 		w := publicWorkspace(t)
 		w.write(t, "two.case", "node a\n----\nok\n\na LLEN k\n----\n")
@@ -182,7 +182,7 @@ func TestWhichRunsHaveTheSwarm(t *testing.T) {
 func TestCrashInAProbeWithABaseline(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
-	sound, w := buildMock(t)(flawed.Server{}), publicWorkspace(t)
+	sound, w := buildMock(t)(faulty.Server{}), publicWorkspace(t)
 	target := failing(t, sound, inProbe, "")
 	w.write(t, "other.txt", "format 5\nskip | startup/* | it crashes\n")
 	w.write(t, "own.txt", "format 5\nskip | server/* | it crashes\n")

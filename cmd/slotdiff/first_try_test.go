@@ -11,7 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
-	"github.com/slotdiff/slotdiff/tests/flawed"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 // buildHook returns the topology hook of a flawed server that is managed.
@@ -41,21 +41,21 @@ func TestServerWithAHook(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	spec, hook, w := buildMock(t), buildHook(t), plainWorkspace(t)
-	managed := flawed.Server{Managed: true, OwnBus: true}
-	against := func(command string, change func(*flawed.Server)) []string {
+	managed := faulty.Server{Managed: true, OwnBus: true}
+	against := func(command string, change func(*faulty.Server)) []string {
 		target := managed
 		change(&target)
 		return twoBuilds(command, spec(managed), spec(target), "--topology-hook", hook)
 	}
-	same := func(*flawed.Server) {}
+	same := func(*faulty.Server) {}
 	t.Run("final states", func(t *testing.T) {
 		const run = "run keys/same_slot_owned"
 		w.wantRun(t, 0, against(run, same), `^final states: 1: 1 equal`, `!inherited`)
-		w.wantRun(t, 1, against(run, func(s *flawed.Server) { s.Fields = []string{"blocked_clients"} }), `blocked-clients`)
+		w.wantRun(t, 1, against(run, func(s *faulty.Server) { s.Fields = []string{"blocked_clients"} }), `blocked-clients`)
 	})
 	t.Run("reduce", func(t *testing.T) {
 		w.write(t, "long.case", "node a\n----\nok\n\na PING\n----\n+PONG\n\na ECHO x\n----\n\"x\"\n")
-		w.wantRun(t, 0, against("reduce long.case", func(s *flawed.Server) { s.Regressed = true }), `divergence ECHO`, `^replay: .*--topology-hook`)
+		w.wantRun(t, 0, against("reduce long.case", func(s *faulty.Server) { s.Regressed = true }), `divergence ECHO`, `^replay: .*--topology-hook`)
 	})
 	t.Run("fuzz cluster", func(t *testing.T) {
 		w.wantRun(t, 0, against("fuzz cluster -v --replicas 0 --faults none --execs 1", same), ` 1 episodes`, `!the reference itself failed`)
@@ -86,13 +86,13 @@ func TestWhoLeavesACheckOut(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	spec, w := buildMock(t), plainWorkspace(t)
-	sound, refusing := spec(flawed.Server{}), spec(flawed.Server{Missing: []string{"DEBUG RELOAD"}})
+	sound, refusing := spec(faulty.Server{}), spec(faulty.Server{Missing: []string{"DEBUG RELOAD"}})
 	const replay, leftOut = "fuzz swarm --execs 1 --replay one.trace", `^left out: the check after a reload`
 	w.write(t, "one.trace", "swarm 1\nnodes master\nmaster/c do SET {b}k v\ncheck reload\n")
 	w.wantRun(t, 0, append(strings.Fields(replay), "-v", "--oracle=none", "--target", refusing), leftOut, `unavailable 1`)
 	w.wantRun(t, 1, twoBuilds(replay, sound, refusing), "!"+leftOut, `RDB file fails`)
 	// This is what the rule misses.
-	w.wantRun(t, 0, twoBuilds(replay, refusing, spec(flawed.Server{Crashes: "DEBUG RELOAD"})), leftOut)
+	w.wantRun(t, 0, twoBuilds(replay, refusing, spec(faulty.Server{Crashes: "DEBUG RELOAD"})), leftOut)
 
 	forgetful := failing(t, sound, "rm -f dump.rdb", "")
 	const search, noRestart = "fuzz swarm -v --execs 1 --parallel 1 --without replication,meet", `^left out: the check after a restart:`
@@ -110,7 +110,7 @@ func TestRefusalIsNoListing(t *testing.T) {
 	// Only the probe's node has the command.
 	spec := buildMock(t)
 	probed := "grep -qs 5107d1ff nodes.conf && exec slotnode \"$1\""
-	target := failing(t, spec(flawed.Server{Missing: []string{"CLUSTER NODES"}}), probed, "")
+	target := failing(t, spec(faulty.Server{Missing: []string{"CLUSTER NODES"}}), probed, "")
 	w.wantRun(t, 1, []string{"run", "own.case", "--oracle=recorded", "--target", target}, `CLUSTER NODES is refused`, `!is not an id|fields, want`)
 }
 
@@ -120,7 +120,7 @@ func TestGatePassesAfterItsUpdate(t *testing.T) {
 	mock := setuptest.Build(t, t.TempDir(), "../../tests/mock")
 	const text = "node a\n----\nok\n\na ECHO trigger\n----\n-MOVED 866 a.example:1\n\na ECHO b\n----\n\"b\"\n"
 	for target, says := range map[string]string{
-		buildMock(t)(flawed.Server{WrongRole: true, Malformed: "ECHO"}): `!varies`,
+		buildMock(t)(faulty.Server{WrongRole: true, Malformed: "ECHO"}): `!varies`,
 		"cmd:" + mock + " reply -MOVED 866 a.example:PID":               `the target's answer varies in 1 case`,
 	} {
 		w := plainWorkspace(t)
@@ -142,7 +142,7 @@ func TestGatePassesAfterItsUpdate(t *testing.T) {
 func TestReferenceThatFailsAProbeEndsNoCampaign(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
-	server := buildMock(t)(flawed.Server{Crashes: "CONFIG", OwnBus: true})
+	server := buildMock(t)(faulty.Server{Crashes: "CONFIG", OwnBus: true})
 	plainWorkspace(t).wantRun(t, 0, twoBuilds("fuzz --fuzzers swarm,commands --execs 1 --parallel 1", server, server), `^  commands +left out: oracle: CONFIG`)
 }
 
@@ -150,6 +150,6 @@ func TestReferenceThatFailsAProbeEndsNoCampaign(t *testing.T) {
 func TestCommandsOnAServerThatCrashesOnAQuery(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
-	server := buildMock(t)(flawed.Server{Crashes: "DBSIZE"})
+	server := buildMock(t)(faulty.Server{Crashes: "DBSIZE"})
 	plainWorkspace(t).wantRun(t, 0, twoBuilds("fuzz commands --batch 200 --execs 1 --max-time 2m", server, server), ` 1 episodes`, `^inherited`)
 }

@@ -70,14 +70,14 @@ func buildWithFaults(t *testing.T) string {
 	return program
 }
 
-// faulty runs the commands of a build with one fault, in a directory of its own.
-type faulty struct {
+// faultyBuild runs the commands of a build with one fault, in a directory of its own.
+type faultyBuild struct {
 	*testing.T
 	program, fault, dir string
 }
 
 // exits runs a line of the shell, in which slotdiff is that build, and demands an exit code and parts of the output.
-func (f faulty) exits(code int, line string, parts ...string) {
+func (f faultyBuild) exits(code int, line string, parts ...string) {
 	f.Helper()
 	cmd := exec.CommandContext(f.Context(), "sh", "-c", line)
 	cmd.Dir = f.dir
@@ -94,7 +94,7 @@ func (f faulty) exits(code int, line string, parts ...string) {
 }
 
 // failure returns the line of log.jsonl whose case has a part in its name.
-func (f faulty) failure(part string) (found evidence.Line) {
+func (f faultyBuild) failure(part string) (found evidence.Line) {
 	f.Helper()
 	log := string(setuptest.Read(f, filepath.Join(f.dir, "out/latest/log.jsonl")))
 	for line := range strings.Lines(log) {
@@ -107,7 +107,7 @@ func (f faulty) failure(part string) (found evidence.Line) {
 }
 
 // writeCases writes first.case, which expects an answer to PING, and flood.case, which reaches the faults in sendPacket.
-func (f faulty) writeCases(pong string) {
+func (f faultyBuild) writeCases(pong string) {
 	f.Helper()
 	setuptest.Write(f, filepath.Join(f.dir, "flood.case"),
 		"node a\n----\nok\n\npuppet p\n----\nok\n\np dial a\n----\nok\n\np send PING times=2\n----\nok\n")
@@ -118,10 +118,10 @@ func TestFaultsInThisProcess(t *testing.T) {
 	t.Parallel()
 	program := buildWithFaults(t)
 	const campaign = "slotdiff fuzz garbage --generated-only --seed 5 --execs 1 --parallel 2 --max-reduce-time 1s --out out"
-	run := func(fault string, test func(f faulty)) {
+	run := func(fault string, test func(f faultyBuild)) {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
-			test(faulty{t, program, fault, t.TempDir()})
+			test(faultyBuild{t, program, fault, t.TempDir()})
 		})
 	}
 	// Each campaign finishes its episode, and its finding fails again only while the fault is there.
@@ -134,7 +134,7 @@ func TestFaultsInThisProcess(t *testing.T) {
 		"encode-panic": {"panic", "wire/bus.(*Ping).append(", "(PING of "},
 		"core-panic":   {"panic", "node/cluster.(*Node).handleFail(", "(FAIL of "},
 	} {
-		run(fault, func(f faulty) {
+		run(fault, func(f faultyBuild) {
 			f.exits(1, campaign, want.function, "  after   "+want.packet, " 1 episodes")
 			replay := f.failure(want.name).ReplayCmd
 			f.exits(1, replay, "the finding reproduces", "result: failed")
@@ -144,17 +144,17 @@ func TestFaultsInThisProcess(t *testing.T) {
 	}
 	t.Run("without a run directory", func(t *testing.T) {
 		t.Parallel()
-		f := faulty{t, program, "codec-panic", t.TempDir()}
+		f := faultyBuild{t, program, "codec-panic", t.TempDir()}
 		f.exits(1, "slotdiff fuzz corpus export vectors", "wire/bus.checkModule(", "replay: slotdiff replay ")
 		f.exits(1, "slotdiff replay slotdiff-fault-*.case --oracle recorded", "in bus.checkModule")
 	})
-	run("own", func(f faulty) {
+	run("own", func(f faultyBuild) {
 		f.exits(3, campaign, "panic: in an episode", "(*solo).episode(", ownbug.Notice, "report: ")
 		f.writeCases("+PONG")
 		f.exits(3, "slotdiff run first.case flood.case --oracle recorded --parallel 1 --out out", "panic: in a case", ownbug.Notice, "report: ")
 		f.exits(exit.BisectAbort, "slotdiff replay --bisect flood.case --oracle recorded", ownbug.Notice)
 	})
-	run("stray", func(f faulty) {
+	run("stray", func(f faultyBuild) {
 		f.exits(3, campaign, "panic: in a goroutine", ownbug.Notice)
 		f.fault = ""
 		f.exits(0, "test -e out/latest/log.jsonl")
@@ -162,7 +162,7 @@ func TestFaultsInThisProcess(t *testing.T) {
 	for fault, message := range map[string]string{"stray": "panic: beside a case", "stuck": "did not finish in time"} {
 		t.Run("a run keeps its results if it is "+fault, func(t *testing.T) {
 			t.Parallel()
-			f := faulty{t, program, fault, t.TempDir()}
+			f := faultyBuild{t, program, fault, t.TempDir()}
 			f.writeCases("+PANG")
 			const both = "slotdiff run first.case flood.case --oracle recorded --parallel 1 --retries 0 "
 			f.exits(3, both+"--out parts/first", message, "--rest-of")

@@ -19,7 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
-	"github.com/slotdiff/slotdiff/tests/flawed"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 const usualSeeds = "1-2"
@@ -27,10 +27,10 @@ const usualSeeds = "1-2"
 var population = flag.String("population", usualSeeds, "the `FIRST-LAST` seeds of TestPopulation")
 
 // buildMock returns a function that names a flawed server for a flag.
-func buildMock(t *testing.T) func(flawed.Server) string {
+func buildMock(t *testing.T) func(faulty.Server) string {
 	t.Helper()
 	mock := setuptest.Build(t, t.TempDir(), "../../tests/mock")
-	return func(s flawed.Server) string {
+	return func(s faulty.Server) string {
 		text, _ := json.Marshal(s) // it has only strings and flags
 		return "cmd:" + shellquote.Join(mock, "flawed", strings.Trim(string(text), "{}")) + " {conf}"
 	}
@@ -57,7 +57,7 @@ func TestPopulation(t *testing.T) {
 	}
 	spec, hook := buildMock(t), buildHook(t)
 	for seed := first; seed <= last; seed++ {
-		server := flawed.Draw(seed)
+		server := faulty.Draw(seed)
 		regressed := server
 		regressed.Regressed = true
 		y := young{server, seed, spec(server), spec(regressed)}
@@ -86,7 +86,7 @@ func TestPopulation(t *testing.T) {
 
 // young is a server of the population, with the specs of its two builds.
 type young struct {
-	flawed.Server
+	faulty.Server
 	seed            uint64
 	spec, regressed string
 }
@@ -208,35 +208,35 @@ func TestYoungShapes(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	spec := buildMock(t)
-	shared := flawed.Server{SharedMulti: true, Missing: []string{"EVAL", "ACL"}, Stubs: []string{"DEBUG", "FUNCTION"}}
+	shared := faulty.Server{SharedMulti: true, Missing: []string{"EVAL", "ACL"}, Stubs: []string{"DEBUG", "FUNCTION"}}
 	t.Run("one transaction for all connections", young{Server: shared, spec: spec(shared)}.hasWhatDoctorSays)
-	noSlots := flawed.Server{Crashes: "CLUSTER ADDSLOTS"}
+	noSlots := faulty.Server{Crashes: "CLUSTER ADDSLOTS"}
 	t.Run("a crash when it gets slots", young{Server: noSlots, spec: spec(noSlots)}.hasWhatDoctorSays)
 	for _, query := range []string{"CLUSTER INFO", "INFO"} { // the harness sends them itself
-		fatal := flawed.Server{Crashes: query}
-		t.Run("a crash on "+query, young{fatal, 0, spec(fatal), spec(flawed.Server{Crashes: query, Regressed: true})}.isRedUntilUpdated)
+		fatal := faulty.Server{Crashes: query}
+		t.Run("a crash on "+query, young{fatal, 0, spec(fatal), spec(faulty.Server{Crashes: query, Regressed: true})}.isRedUntilUpdated)
 	}
 	fuzzers := "commands,cases" // the first needs COMMAND
 	if longtest.Enabled() {
 		fuzzers = "swarm,commands,bus,cases"
 	}
 	for name, tc := range map[string]struct {
-		reference flawed.Server
+		reference faulty.Server
 		leftOut   bool
 	}{
-		"a fuzzer that neither build allows":    {flawed.Server{Malformed: "COMMAND"}, true},
+		"a fuzzer that neither build allows":    {faulty.Server{Malformed: "COMMAND"}, true},
 		"a fuzzer that only the target hinders": {},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, out := plainWorkspace(t).tool(t, "fuzz", "--fuzzers", fuzzers, "--new", "--execs=1", "--fail-fast", "--max-reduce-time=1s",
-				"--oracle", spec(tc.reference), "--target", spec(flawed.Server{Malformed: "COMMAND"}))
+				"--oracle", spec(tc.reference), "--target", spec(faulty.Server{Malformed: "COMMAND"}))
 			if (code == outcome.ExitOK) != tc.leftOut || strings.Contains(out, "commands  left out") != tc.leftOut {
 				t.Errorf("exit code %d\n%s", code, out)
 			}
 		})
 	}
 	t.Run("its own bus and no ROLE", func(t *testing.T) {
-		server := spec(flawed.Server{OwnBus: true, Missing: []string{"ROLE"}})
+		server := spec(faulty.Server{OwnBus: true, Missing: []string{"ROLE"}})
 		code, out := plainWorkspace(t).tool(t, "fuzz", "cases", "-v", "--new", "--oracle", server, "--target", server, "--execs=1", "--batch=3")
 		if code != outcome.ExitOK || strings.Contains(out, "ROLE says") || !strings.Contains(out, string(outcome.ReferenceLacks)) {
 			t.Errorf("exit code %d\n%s", code, out)
@@ -247,7 +247,7 @@ func TestYoungShapes(t *testing.T) {
 func TestDoctorSuggestsAHookWithoutGossip(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
-	server := buildMock(t)(flawed.Server{OwnBus: true, Missing: []string{"CLUSTER MEET"}})
+	server := buildMock(t)(faulty.Server{OwnBus: true, Missing: []string{"CLUSTER MEET"}})
 	if code, out := plainWorkspace(t).tool(t, "doctor", "--target", server); code != outcome.ExitOK || !strings.Contains(out, "--topology-hook") {
 		t.Errorf("exit code %d\n%s", code, out)
 	}

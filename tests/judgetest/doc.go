@@ -1,3 +1,3 @@
 // Package judgetest calibrates the judge: it runs cases, and every fuzzer that takes a target, against servers with faults that are hard to repeat.
-// It has that server, and the tests.
+// It has only tests.
 package judgetest

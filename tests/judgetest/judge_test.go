@@ -5,17 +5,13 @@ package judgetest
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
-
-	"github.com/kballard/go-shellquote"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -33,31 +29,19 @@ import (
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/tests/casetest"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
-
-// program returns the server. It is compiled on first use.
-var program func() string
-
-func TestMain(m *testing.M) {
-	remove := func() {}
-	program = sync.OnceValue(func() (path string) {
-		path, remove = setuptest.CompileAlone("server_test.go", "faulty.go")
-		return path
-	})
-	m.Run()
-	remove()
-}
 
 // fuzzer is a real engine, with the place where a fault meets it.
 type fuzzer struct {
 	name   string
 	open   func(ctx context.Context, t *testing.T, env campaign.Env) (campaign.Engine, error)
 	execs  uint64
-	faulty *faulty
+	faulty faulty.Server
 	// forWrongStart, if not nil, changes the campaign against the server that is wrong in some starts.
 	forWrongStart func(*campaign.Options)
 	// quick are the faults that are tried without SLOTDIFF_LONG.
-	quick []kind
+	quick []faulty.Kind
 }
 
 // slotBits is an offset in the slots of a packet's header.
@@ -75,16 +59,16 @@ const everyNodeAMaster = `cluster seed=1 nodes=6 masters=3 timeout=5000 barrier=
 
 var fuzzers = []fuzzer{
 	{
-		name: "commands", execs: 5, quick: []kind{crashLate},
+		name: "commands", execs: 5, quick: []faulty.Kind{faulty.CrashLate},
 		forWrongStart: func(o *campaign.Options) { o.Duration = time.Minute }, // every command would be a cause to confirm
-		faulty:        &faulty{Trigger: "\r\nHSET\r\n", Late: 120, From: "-MOVED ", To: "-MOVEE ", Every: 100, Start: 1},
+		faulty:        faulty.Server{Trigger: "\r\nHSET\r\n", Late: 120, From: "-MOVED ", To: "-MOVEE ", Every: 100, Start: 1},
 		open: func(_ context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			return commands.New(commands.Options{Oracle: env.Oracle, Target: env.Target, Commands: 3000, ShrinkBudget: time.Millisecond}), nil
 		},
 	},
 	{
-		name: "cases", execs: 8, quick: []kind{crashOnce},
-		faulty: &faulty{Trigger: "ECHO", Late: 100, From: "-ERR wrong", To: "-ERR wrung", Every: 500},
+		name: "cases", execs: 8, quick: []faulty.Kind{faulty.CrashOnce},
+		faulty: faulty.Server{Trigger: "ECHO", Late: 100, From: "-ERR wrong", To: "-ERR wrung", Every: 500},
 		open: func(_ context.Context, t *testing.T, env campaign.Env) (campaign.Engine, error) {
 			env.Corpus = []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\n"+strings.Repeat("\na ECHO x\n----\n\na ECHO\n----\n", 8))}
 			return cases.New(env, 24)
@@ -92,7 +76,7 @@ var fuzzers = []fuzzer{
 	},
 	{
 		name: "sweep", execs: 1,
-		faulty: &faulty{Trigger: "ECHO", Late: 14, From: "-ERR wrong", To: "-ERR wrung", Every: 100},
+		faulty: faulty.Server{Trigger: "ECHO", Late: 14, From: "-ERR wrong", To: "-ERR wrung", Every: 100},
 		open: func(ctx context.Context, t *testing.T, env campaign.Env) (campaign.Engine, error) {
 			env.Corpus = []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\nok\n"+strings.Repeat("\na ECHO x\n----\n\na ECHO\n----\n", 8))}
 			e, _, err := sweep.New(ctx, env)
@@ -100,22 +84,22 @@ var fuzzers = []fuzzer{
 		},
 	},
 	{
-		name: "bus", execs: 1, quick: []kind{wrongRare},
-		faulty: &faulty{Trigger: "LINKS", Late: 40, From: "RCmb", To: "\x55", Offset: slotBits, Every: 1000},
+		name: "bus", execs: 1, quick: []faulty.Kind{faulty.WrongRare},
+		faulty: faulty.Server{Trigger: "LINKS", Late: 40, From: "RCmb", To: "\x55", Offset: slotBits, Every: 1000},
 		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			return bus.Open(ctx, env, 2)
 		},
 	},
 	{
-		name: "garbage", execs: 1, quick: []kind{crashOnce},
-		faulty: &faulty{Trigger: "\r\nPING\r\n", Late: 200, From: "myself,", To: "mysilf,", Every: 5},
+		name: "garbage", execs: 1, quick: []faulty.Kind{faulty.CrashOnce},
+		faulty: faulty.Server{Trigger: "\r\nPING\r\n", Late: 200, From: "myself,", To: "mysilf,", Every: 5},
 		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			return bus.Open(ctx, env, 2)
 		},
 	},
 	{
 		name: "cluster", execs: 1,
-		faulty: &faulty{Trigger: "INCR", Late: 20, From: "\r\nINCR\r\n", To: "\r\nDECR\r\n", Every: 40},
+		faulty: faulty.Server{Trigger: "INCR", Late: 20, From: "\r\nINCR\r\n", To: "\r\nDECR\r\n", Every: 40},
 		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			s := new(sim.Schedule)
 			if err := s.UnmarshalText([]byte(everyNodeAMaster)); err != nil {
@@ -135,35 +119,28 @@ var fuzzers = []fuzzer{
 }
 
 // start returns the driver of a server with a fault, and a function that reports whether the fault has occurred.
-func start(t *testing.T, settings *faulty, k kind) (oracle.Driver, func() bool) {
+func start(t *testing.T, settings faulty.Server, k faulty.Kind) (oracle.Driver, func() bool) {
 	dir := t.TempDir()
-	text, err := json.Marshal(&faulty{
-		Kind: k, Dir: dir, Trigger: settings.Trigger, Late: settings.Late,
-		From: settings.From, To: settings.To, Offset: settings.Offset, Every: settings.Every, Start: settings.Start, Reply: settings.Reply,
-	})
+	settings.Kind, settings.Dir = k, dir
+	server, err := gate.OpenSpec(t.Context(), "--target", settings.Spec(setuptest.Build(t, dir, "../mock")), func(string) {})
 	if err != nil {
 		t.Fatal(err)
 	}
-	command := shellquote.Join(program(), "faulty", setuptest.Write(t, filepath.Join(dir, "settings"), text))
-	server, err := gate.OpenSpec(t.Context(), "--target", "cmd:"+command, func(string) {})
-	if err != nil {
-		t.Fatal(err)
-	}
-	setuptest.Write(t, filepath.Join(dir, starts), "")
+	setuptest.Write(t, filepath.Join(dir, faulty.Starts), "")
 	return setuptest.CloseAtEnd(t, server.Driver), func() bool {
-		_, err := os.Stat(filepath.Join(dir, occurred))
+		_, err := os.Stat(filepath.Join(dir, faulty.Occurred))
 		return err == nil
 	}
 }
 
-var kinds = []kind{healthy, crashOnce, crashLate, hang, slow, wrongStart, wrongRare}
+var kinds = []faulty.Kind{faulty.Healthy, faulty.CrashOnce, faulty.CrashLate, faulty.Hang, faulty.Slow, faulty.WrongStart, faulty.WrongRare}
 
 // exitCodes returns the exit codes that are right for a server.
-func exitCodes(k kind) []int {
+func exitCodes(k faulty.Kind) []int {
 	switch k {
-	case healthy:
+	case faulty.Healthy:
 		return []int{outcome.ExitOK}
-	case crashOnce, crashLate, hang:
+	case faulty.CrashOnce, faulty.CrashLate, faulty.Hang:
 		return []int{outcome.ExitDifferent}
 	}
 	return []int{outcome.ExitDifferent, outcome.ExitInconclusive}
@@ -175,14 +152,14 @@ func TestCalibration(t *testing.T) {
 	for _, fz := range fuzzers {
 		for _, k := range kinds {
 			t.Run(fz.name+"/"+string(k), func(t *testing.T) {
-				if k != healthy && !slices.Contains(fz.quick, k) {
+				if k != faulty.Healthy && !slices.Contains(fz.quick, k) {
 					longtest.Skip(t)
 				}
 				t.Parallel()
 				target, hasOccurred := start(t, fz.faulty, k)
 				sum, text := run(t, fz, k, triage.Watch(target))
 				want := exitCodes(k)
-				if hasOccurred() == (k == healthy) || !slices.Contains(want, sum.ExitCode) {
+				if hasOccurred() == (k == faulty.Healthy) || !slices.Contains(want, sum.ExitCode) {
 					t.Errorf("the fault has occurred: %t; exit code %d, want %v\n%s", hasOccurred(), sum.ExitCode, want, text)
 				}
 				t.Logf("exit code %d", sum.ExitCode)
@@ -191,7 +168,7 @@ func TestCalibration(t *testing.T) {
 	}
 }
 
-func run(t *testing.T, fz fuzzer, k kind, target oracle.Driver) (*campaign.Summary, string) {
+func run(t *testing.T, fz fuzzer, k faulty.Kind, target oracle.Driver) (*campaign.Summary, string) {
 	list, err := quirks.Load()
 	if err == nil {
 		list, err = list.With([]string{"bug=all"}) // their cases would take most of the time
@@ -201,7 +178,7 @@ func run(t *testing.T, fz fuzzer, k kind, target oracle.Driver) (*campaign.Summa
 	}
 	env := campaign.Env{Target: target, Quirks: list}
 	if fz.name != "garbage" {
-		env.Oracle, _ = start(t, fz.faulty, healthy)
+		env.Oracle, _ = start(t, fz.faulty, faulty.Healthy)
 	}
 	engine, err := fz.open(t.Context(), t, env)
 	if err != nil {
@@ -215,7 +192,7 @@ func run(t *testing.T, fz fuzzer, k kind, target oracle.Driver) (*campaign.Summa
 		Seed: 1, Execs: fz.execs, UntilFinding: true, Dir: t.TempDir(), Out: &out, Every: time.Hour,
 		Triage: triage.Options{Oracle: env.Oracle, Target: target, ReduceBudget: time.Nanosecond},
 	}
-	if k == wrongStart && fz.forWrongStart != nil {
+	if k == faulty.WrongStart && fz.forWrongStart != nil {
 		fz.forWrongStart(&opts)
 	}
 	sum, err := campaign.Run(t.Context(), engine, opts)

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/tests/casetest"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 func (p pair) triage() *triage.Triage {
@@ -24,14 +25,14 @@ func (p pair) triage() *triage.Triage {
 // What fuzz commands sees of two builds, its saved case shows too.
 func TestFindingsOfFuzzCommands(t *testing.T) {
 	t.Parallel()
-	lost := build{Swaps: map[string]string{"CONFIG SET hash-max-listpack-entries": "CONFIG SET nosuch"}}
+	lost := faulty.Server{Swaps: map[string]string{"CONFIG SET hash-max-listpack-entries": "CONFIG SET nosuch"}}
 	for name, row := range map[string]struct {
-		reference, target build
+		reference, target faulty.Server
 		step              string
 	}{
-		"only in a pipeline": {build{}, build{Piped: "STRLEN"}, " window\n"},
-		"lost directive":     {build{}, lost, "CONFIG SET hash-max-listpack-entries"},
-		"gained directive":   {lost, build{}, "CONFIG SET hash-max-listpack-entries"},
+		"only in a pipeline": {faulty.Server{}, faulty.Server{Piped: "STRLEN"}, " window\n"},
+		"lost directive":     {faulty.Server{}, lost, "CONFIG SET hash-max-listpack-entries"},
+		"gained directive":   {lost, faulty.Server{}, "CONFIG SET hash-max-listpack-entries"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name == "gained directive" {
@@ -55,7 +56,7 @@ func TestFindingsOfFuzzCommands(t *testing.T) {
 // A crash is new only if its case shows it again. Otherwise the campaign is inconclusive.
 func TestCrashWithoutAReplay(t *testing.T) {
 	t.Parallel()
-	p := open(t, build{}, build{})
+	p := open(t, faulty.Server{}, faulty.Server{})
 	for input, want := range map[string]outcome.Outcome{"crash:B:0": outcome.Different, "harmless": outcome.Unconfirmed} {
 		c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na ECHO "+input+"\n----\n")
 		g, err := p.triage().Add(t.Context(), triage.Candidate{Case: c, Kind: causekey.TargetCrash, Note: "target: crash"})
@@ -69,7 +70,7 @@ func TestCrashWithoutAReplay(t *testing.T) {
 func TestWindowWithoutAStep(t *testing.T) {
 	t.Parallel()
 	text := "node a\n----\nok\n\na window\n----\nok\n\na ECHO crash:AB:0\n----\n\na ECHO wrong:B:1\n----\n"
-	if r := open(t, build{}, build{}).run(t, casetest.Parse(t, "x.case", text)); !r.blames("wrong:B") || !r.Has(outcome.Inherited) {
+	if r := open(t, faulty.Server{}, faulty.Server{}).run(t, casetest.Parse(t, "x.case", text)); !r.blames("wrong:B") || !r.Has(outcome.Inherited) {
 		t.Error(r)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/tests/casetest"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 const sheet = `needs:    data
@@ -59,8 +60,8 @@ a row GETDEL
 func TestMatrixGoesOnAfterACrash(t *testing.T) {
 	t.Parallel()
 	for name, swaps := range map[string][2]map[string]string{
-		"reference": {{"APPEND": crash}, {"GETDEL": "ECHO"}},
-		"target":    {nil, {"APPEND": crash, "GETDEL": "ECHO"}},
+		"reference": {{"APPEND": "crash"}, {"GETDEL": "ECHO"}},
+		"target":    {nil, {"APPEND": "crash", "GETDEL": "ECHO"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -68,7 +69,7 @@ func TestMatrixGoesOnAfterACrash(t *testing.T) {
 			if name == "target" {
 				baselines = []string{writeFile(t, t.TempDir(), "empty.txt", nil)}
 			}
-			p := open(t, build{Swaps: swaps[0]}, build{Swaps: swaps[1]}, baselines...)
+			p := open(t, faulty.Server{Swaps: swaps[0]}, faulty.Server{Swaps: swaps[1]}, baselines...)
 			if r := p.run(t, casetest.Parse(t, "sheet.case", sheet)); r.exit() != outcome.ExitDifferent || !r.blames("GETDEL") {
 				t.Errorf("the later row is hidden: %s", r)
 			}
@@ -82,14 +83,14 @@ func TestOnlyTheNamedFixIsFixed(t *testing.T) {
 	const hugeIndex = "LSET l 9223372036854775807"
 	wraps := map[string]string{hugeIndex: "LSET l -1"} // the bug lset-index-wraps, which the node lacks
 	for name, row := range map[string]struct {
-		reference, target build
+		reference, target faulty.Server
 		fixed             bool
 	}{
-		"recorded release": {build{Swaps: wraps}, build{}, true},
-		"other product":    {build{Label: otherProduct, Swaps: wraps}, build{Label: otherProduct}, true},
-		"lost fix":         {build{}, build{Swaps: wraps}, false},
-		"other answer":     {build{Swaps: wraps}, build{Swaps: map[string]string{hugeIndex: "LSET none 0"}}, false},
-		"other step":       {build{Swaps: wraps}, build{Swaps: map[string]string{hugeIndex: "LSET l -1", "LSET none 0": "LSET str 0"}}, false},
+		"recorded release": {faulty.Server{Swaps: wraps}, faulty.Server{}, true},
+		"other product":    {faulty.Server{Label: otherProduct, Swaps: wraps}, faulty.Server{Label: otherProduct}, true},
+		"lost fix":         {faulty.Server{}, faulty.Server{Swaps: wraps}, false},
+		"other answer":     {faulty.Server{Swaps: wraps}, faulty.Server{Swaps: map[string]string{hugeIndex: "LSET none 0"}}, false},
+		"other step":       {faulty.Server{Swaps: wraps}, faulty.Server{Swaps: map[string]string{hugeIndex: "LSET l -1", "LSET none 0": "LSET str 0"}}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "other product" && name != "other step" {
@@ -111,7 +112,7 @@ func TestWaitForAnotherServersAnswer(t *testing.T) {
 	for _, limit := range []string{"6s", "10m"} {
 		text += "\nwait a within=" + limit + "\nECHO wrong:AB:0\n----\n\"wrong:AB:0\"\n"
 	}
-	p := open(t, build{Label: development}, build{Label: development})
+	p := open(t, faulty.Server{Label: development}, faulty.Server{Label: development})
 	// The waits take nine seconds, and up to ten times that on a busy machine. The second would take ten minutes to run out.
 	out := p.Run(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", text)}, gate.Run{Seed: 1, MaxTime: 3 * time.Minute})
 	if r := resultOf(out); out.NotRun != nil || r.exit() != outcome.ExitOK || r.Steps[outcome.Equal] != 3 {
@@ -123,7 +124,7 @@ func TestWaitForAnotherServersAnswer(t *testing.T) {
 func TestSlowStepDropsNoCase(t *testing.T) {
 	t.Parallel()
 	const text = "deadline: 2m\n\nnode a\n----\nok\n\na/c send PING\n----\nok\n\na/c recv within=40s\n----\nnothing\n"
-	out := open(t, build{}, build{}).Run(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", text)}, gate.Run{Seed: 1, SkipSlow: true})
+	out := open(t, faulty.Server{}, faulty.Server{}).Run(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", text)}, gate.Run{Seed: 1, SkipSlow: true})
 	if r := resultOf(out); r.Steps[outcome.Equal] != 3 {
 		t.Errorf("want 3 equal steps, got %s", r)
 	}
@@ -171,14 +172,14 @@ ok
 // If no connection comes, that is the build's answer.
 func TestNoConnectionComes(t *testing.T) {
 	t.Parallel()
-	idle := build{Label: development, Swaps: map[string]string{"CLUSTER REPLICATE": "CLIENT SETNAME"}}
+	idle := faulty.Server{Label: development, Swaps: map[string]string{"CLUSTER REPLICATE": "CLIENT SETNAME"}}
 	for name, row := range map[string]struct {
-		reference, target build
+		reference, target faulty.Server
 		exit              int
 	}{
 		"neither":        {idle, idle, outcome.ExitOK},
-		"only reference": {build{}, idle, outcome.ExitDifferent},
-		"only target":    {idle, build{}, outcome.ExitDifferent},
+		"only reference": {faulty.Server{}, idle, outcome.ExitDifferent},
+		"only target":    {idle, faulty.Server{}, outcome.ExitDifferent},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "neither" {
@@ -220,12 +221,12 @@ p recv PONG within=5s link=out show=extensions
 // Packets of a type and with an extension that slotdiff does not know are answers like any other.
 func TestUnknownPackets(t *testing.T) {
 	t.Parallel()
-	newer := build{Label: development, NewPackets: true}
+	newer := faulty.Server{Label: development, NewPackets: true}
 	c := casetest.Parse(t, "x.case", ping+"----\n")
 	if r := open(t, newer, newer).run(t, c); r.exit() != outcome.ExitOK || r.Steps.Of(outcome.KindNotCompared) > 0 {
 		t.Errorf("against itself: %s", r)
 	}
-	if r := open(t, build{}, newer).run(t, c); r.exit() != outcome.ExitDifferent || !r.blames("show=extensions") {
+	if r := open(t, faulty.Server{}, newer).run(t, c); r.exit() != outcome.ExitDifferent || !r.blames("show=extensions") {
 		t.Errorf("only the target sends them: %s", r)
 	}
 }
@@ -233,7 +234,7 @@ func TestUnknownPackets(t *testing.T) {
 // A regression that shows in most runs, but not in all, is no rare difference.
 func TestIntermittentRegression(t *testing.T) {
 	t.Parallel()
-	if r := open(t, build{}, build{}).run(t, draw(t, rand.New(rand.NewPCG(1, 1)), "often:B")); !r.blames("often:B") {
+	if r := open(t, faulty.Server{}, faulty.Server{}).run(t, draw(t, rand.New(rand.NewPCG(1, 1)), "often:B")); !r.blames("often:B") {
 		t.Errorf("it is hidden: %s", r)
 	}
 }
@@ -242,7 +243,7 @@ func TestIntermittentRegression(t *testing.T) {
 func TestMaxTimeBlamesNothingUnconfirmed(t *testing.T) {
 	t.Parallel()
 	c := draw(t, rand.New(rand.NewPCG(1, 1)), "stall:AB")
-	out := open(t, build{}, build{}).Run(t.Context(), []*scenario.Case{c}, gate.Run{Seed: 1, MaxTime: 4 * time.Second})
+	out := open(t, faulty.Server{}, faulty.Server{}).Run(t.Context(), []*scenario.Case{c}, gate.Run{Seed: 1, MaxTime: 4 * time.Second})
 	if r := resultOf(out); r.exit() == outcome.ExitDifferent || r.blamed != nil || out.NotRun == nil && r.exit() == outcome.ExitOK {
 		t.Errorf("not run: %s; %s", out.NotRun, r)
 	}
@@ -252,7 +253,7 @@ func TestMaxTimeBlamesNothingUnconfirmed(t *testing.T) {
 func TestLostReplyIsNotLate(t *testing.T) {
 	t.Parallel()
 	c := draw(t, rand.New(rand.NewPCG(1, 1)), "drop:B")
-	r := openWith(t, gate.Options{}, gate.Recorded, build{}.spec(t, "B")).run(t, c)
+	r := openWith(t, gate.Options{}, gate.Recorded, spec(t, faulty.Server{}, "B")).run(t, c)
 	if code := r.ExitCode(outcome.Policy{}); r.Has(outcome.Late) || code != outcome.ExitDifferent && code != outcome.ExitInconclusive {
 		t.Errorf("exit %d without --new; with it, %s", code, r)
 	}
@@ -262,7 +263,7 @@ func TestLostReplyIsNotLate(t *testing.T) {
 func TestOtherBuildTakesOverAlike(t *testing.T) {
 	t.Parallel()
 	steps := []string{"node a", "node b make=oracle", "a DEBUG POPULATE 1", "a SAVE", "restart a make=other", "a DBSIZE", ""}
-	r := open(t, build{}, build{}).run(t, casetest.Parse(t, "x.case", strings.Join(steps, "\n----\n\n")))
+	r := open(t, faulty.Server{}, faulty.Server{}).run(t, casetest.Parse(t, "x.case", strings.Join(steps, "\n----\n\n")))
 	if r.exit() != outcome.ExitOK || r.Steps[outcome.Equal] != 6 {
 		t.Error(r)
 	}

@@ -12,14 +12,15 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/tests/casetest"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 // patch gives another answer in cluster/keyslot than Redis is recorded to.
 var patch = map[string]string{"CLUSTER KEYSLOT 123456789": "CLUSTER KEYSLOT patched"}
 
 // shapes are the kinds of reference that users have.
-var shapes = map[string]build{
-	"patched, varying": {Swaps: map[string]string{"CLUSTER KEYSLOT 123456789": "CLUSTER KEYSLOT patched", "CLUSTER KEYSLOT foo": vary}},
+var shapes = map[string]faulty.Server{
+	"patched, varying": {Swaps: map[string]string{"CLUSTER KEYSLOT 123456789": "CLUSTER KEYSLOT patched", "CLUSTER KEYSLOT foo": "vary"}},
 	"own bus":          {Label: development, OwnBus: true, Lacks: []string{"DEBUG"}},
 	"fixed topology":   {Label: otherProduct, OwnBus: true, Fixed: true, Lacks: []string{"DEBUG"}},
 	"no replication":   {Label: otherProduct, NoReplication: true, Lacks: []string{"ROLE"}},
@@ -69,7 +70,7 @@ func TestLabel(t *testing.T) {
 			}
 			return results
 		}
-		want := check(t, open(t, build{Label: development, Swaps: patch}, build{Label: development}))
+		want := check(t, open(t, faulty.Server{Label: development, Swaps: patch}, faulty.Server{Label: development}))
 		for name, row := range map[string]struct {
 			reference, target string
 			baselines         []string
@@ -81,7 +82,7 @@ func TestLabel(t *testing.T) {
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				p := open(t, build{Label: row.reference, Swaps: patch}, build{Label: row.target}, row.baselines...)
+				p := open(t, faulty.Server{Label: row.reference, Swaps: patch}, faulty.Server{Label: row.target}, row.baselines...)
 				for i, got := range check(t, p) {
 					if !maps.Equal(got.Steps, want[i].Steps) || !maps.Equal(got.Ends, want[i].Ends) || !slices.Equal(got.blamed, want[i].blamed) {
 						t.Errorf("got %s\nwant, as for a development build, %s", got, want[i])
@@ -96,7 +97,7 @@ func TestLabel(t *testing.T) {
 func TestSwap(t *testing.T) {
 	t.Parallel()
 	eachSeed(t, "answers", func(t *testing.T, random *rand.Rand) {
-		a, b := build{Name: "A"}, build{Name: "B"}
+		a, b := faulty.Server{Name: "A"}, faulty.Server{Name: "B"}
 		forth, back := open(t, a, b), open(t, b, a)
 		faults := []string{"wrong:A", "reword:A"}
 		if longtest.Enabled() { // to confirm a final state takes many starts
@@ -118,8 +119,8 @@ func TestSwap(t *testing.T) {
 	})
 	t.Run("what only one side has", func(t *testing.T) {
 		t.Parallel()
-		poor := build{Lacks: []string{"LOLWUT", "CLUSTER KEYSLOT", "DEBUG"}, Refuses: "cluster-link-sendbuf-limit"}
-		forth, back := open(t, build{}, poor), open(t, poor, build{})
+		poor := faulty.Server{Lacks: []string{"LOLWUT", "CLUSTER KEYSLOT", "DEBUG"}, Refuses: "cluster-link-sendbuf-limit"}
+		forth, back := open(t, faulty.Server{}, poor), open(t, poor, faulty.Server{})
 		for name, text := range map[string]string{
 			"command":    "node a\n----\nok\n\na LOLWUT VERSION x\n----\n-ERR value is not an integer or out of range\n",
 			"subcommand": "node a\n----\nok\n\na CLUSTER KEYSLOT foo\n----\n:12182\n",
@@ -154,7 +155,7 @@ func TestIndependence(t *testing.T) {
 			if earlier == "reword:B" {
 				baselines = []string{writeFile(t, t.TempDir(), "baseline.txt", []byte("format 3\nok | wording | our own sentences\n"))}
 			}
-			p := open(t, build{}, build{}, baselines...)
+			p := open(t, faulty.Server{}, faulty.Server{}, baselines...)
 			if earlier != "crash:B" {
 				p.run(t, draw(t, random, earlier)).want(t, outcome.ExitOK)
 			}

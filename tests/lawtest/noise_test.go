@@ -9,12 +9,13 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/tests/casetest"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 // A learned mask covers one field. A change in the next one is shown without the noise, so a baseline can accept it.
 func TestLearnedMask(t *testing.T) {
 	t.Parallel()
-	p, random := open(t, build{}, build{}), rand.New(rand.NewPCG(1, 1))
+	p, random := open(t, faulty.Server{}, faulty.Server{}), rand.New(rand.NewPCG(1, 1))
 	if r := p.run(t, draw(t, random, "noisy:none")); r.exit() != outcome.ExitOK || r.Steps[outcome.Varies] != 1 {
 		t.Errorf("without a change: %s", r)
 	}
@@ -27,7 +28,7 @@ func TestLearnedMask(t *testing.T) {
 // A build may name its version in any reply.
 func TestVersionInAReply(t *testing.T) {
 	t.Parallel()
-	old, next := build{Rewrites: map[string]string{"mine": "8.6.3"}}, build{Label: development, Rewrites: map[string]string{"mine": "255.255.255"}}
+	old, next := faulty.Server{Rewrites: map[string]string{"mine": "8.6.3"}}, faulty.Server{Label: development, Rewrites: map[string]string{"mine": "255.255.255"}}
 	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na ECHO ver.mine\n----\n")
 	if r := open(t, old, next).run(t, c); r.exit() != outcome.ExitOK || r.Steps[outcome.Masked] != 1 {
 		t.Error(r)
@@ -55,16 +56,16 @@ role:master
 // What a step filters out of a reply is compared too, apart from the fields that vary or name the build.
 func TestFilteredFields(t *testing.T) {
 	t.Parallel()
-	renamed := build{Rewrites: map[string]string{"uptime_in_seconds:": "seconds_up:"}}
+	renamed := faulty.Server{Rewrites: map[string]string{"uptime_in_seconds:": "seconds_up:"}}
 	for name, row := range map[string]struct {
-		target   build
+		target   faulty.Server
 		baseline string
 		want     string
 	}{
-		"other label":    {target: build{Label: otherProduct}},
+		"other label":    {target: faulty.Server{Label: otherProduct}},
 		"renamed":        {target: renamed, want: "divergence INFO: lacks fields uptime_in_seconds ("},
-		"other value":    {target: build{Rewrites: map[string]string{"cluster_known_nodes:1": "cluster_known_nodes:2"}}, want: "divergence CLUSTER INFO: in text cluster_known_nodes ("},
-		"garbage":        {target: build{Rewrites: map[string]string{"rejected_connections:0": "rejected_connections:RANDOM"}}, want: "rejected_connections"},
+		"other value":    {target: faulty.Server{Rewrites: map[string]string{"cluster_known_nodes:1": "cluster_known_nodes:2"}}, want: "divergence CLUSTER INFO: in text cluster_known_nodes ("},
+		"garbage":        {target: faulty.Server{Rewrites: map[string]string{"rejected_connections:0": "rejected_connections:RANDOM"}}, want: "rejected_connections"},
 		"older baseline": {target: renamed, baseline: "format 3\nok | wording | our own sentences\n", want: "lacks fields uptime_in_seconds ("},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -73,7 +74,7 @@ func TestFilteredFields(t *testing.T) {
 			if row.baseline != "" {
 				baselines = []string{writeFile(t, t.TempDir(), "baseline.txt", []byte(row.baseline))}
 			}
-			r := open(t, build{}, row.target, baselines...).run(t, casetest.Parse(t, "x.case", filtering))
+			r := open(t, faulty.Server{}, row.target, baselines...).run(t, casetest.Parse(t, "x.case", filtering))
 			if changed := row.want != ""; (r.exit() != outcome.ExitOK) != changed || r.blames("INFO") != changed ||
 				!strings.Contains(r.text, row.want) || r.Steps.Of(outcome.KindNotCompared) > 0 {
 				t.Errorf("want a change of %q, got %s", row.want, r)

@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/tests/casetest"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 // The labels of builds.
@@ -34,20 +35,18 @@ const (
 	otherProduct  = "server_name:sapling\r\nredis_version:0.3.0"
 )
 
-// program is the executable of all builds.
-var program string
-
 // The test executable is also the topology hook.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == "hook" {
 		var doc topology.Document
-		check(json.NewDecoder(os.Stdin).Decode(&doc))
-		check(topology.Commands{Login: []string{operator, "any"}}.Build(context.Background(), doc.Topology()))
+		if err := json.NewDecoder(os.Stdin).Decode(&doc); err != nil {
+			panic(err)
+		}
+		if err := (topology.Commands{Login: []string{faulty.Operator, "any"}}).Build(context.Background(), doc.Topology()); err != nil {
+			panic(err)
+		}
 		return
 	}
-	var remove func()
-	program, remove = setuptest.CompileAlone("server_test.go")
-	defer remove()
 	setuptest.MostlyWaiting(m)
 }
 
@@ -61,21 +60,17 @@ func writeFile(t *testing.T, dir, name string, text []byte) string {
 }
 
 // spec names a build for a flag. Unless it has a name, it gets the given one.
-func (b build) spec(t *testing.T, name string) string {
+func spec(t *testing.T, b faulty.Server, name string) string {
 	t.Helper()
 	b.Name, b.Label, b.Dir = cmp.Or(b.Name, name), cmp.Or(b.Label, recordedRedis), t.TempDir()
-	text, err := json.Marshal(b)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return "cmd:" + shellquote.Join(program, "build", writeFile(t, b.Dir, "settings.json", text)) + " {conf}"
+	return b.Spec(setuptest.Build(t, b.Dir, "../mock"))
 }
 
 // pair is an open gate.
 type pair struct{ *gate.Suite }
 
 // open opens the gate between two builds, which are named A and B by default.
-func open(t *testing.T, reference, target build, baselines ...string) pair {
+func open(t *testing.T, reference, target faulty.Server, baselines ...string) pair {
 	t.Helper()
 	o := gate.Options{New: true, Baselines: baselines}
 	if reference.Fixed {
@@ -85,7 +80,7 @@ func open(t *testing.T, reference, target build, baselines ...string) pair {
 		}
 		o.TopologyHook = shellquote.Join(self, "hook")
 	}
-	return openWith(t, o, reference.spec(t, "A"), target.spec(t, "B"))
+	return openWith(t, o, spec(t, reference, "A"), spec(t, target, "B"))
 }
 
 func openWith(t *testing.T, o gate.Options, reference, target string) pair {
@@ -187,7 +182,7 @@ func draw(t *testing.T, random *rand.Rand, faults ...string) *scenario.Case {
 	for i, fault := range faults {
 		harmless()
 		answer := fmt.Sprintf(`"%s:%d"`, fault, i)
-		if strings.HasPrefix(fault, reword) {
+		if strings.HasPrefix(fault, "reword") {
 			answer = "-ERR wrong number of arguments for 'echo' command"
 		}
 		text += fmt.Sprintf("\na ECHO %s:%d\n----\n%s\n", fault, i, answer)

@@ -10,12 +10,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/tests/casetest"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 // A field that varies on both builds excuses no race in its neighbor.
 func TestRaceBesideNoise(t *testing.T) {
 	t.Parallel()
-	r := open(t, build{}, build{}).run(t, draw(t, rand.New(rand.NewPCG(1, 1)), "racy:B"))
+	r := open(t, faulty.Server{}, faulty.Server{}).run(t, draw(t, rand.New(rand.NewPCG(1, 1)), "racy:B"))
 	if want := "in 10 of 49 runs of the target, and 0 of 49 of the reference"; !r.blames("racy:B") || !strings.Contains(r.text, want) {
 		t.Errorf("want a change %s, got %s", want, r)
 	}
@@ -67,7 +68,7 @@ func TestLostWrite(t *testing.T) {
 				longtest.Skip(t)
 			}
 			t.Parallel()
-			p := open(t, build{LosesEvery: row.reference}, build{LosesEvery: row.target}, writeFile(t, t.TempDir(), "b.txt", []byte(row.baseline)))
+			p := open(t, faulty.Server{LosesEvery: row.reference}, faulty.Server{LosesEvery: row.target}, writeFile(t, t.TempDir(), "b.txt", []byte(row.baseline)))
 			c := casetest.Parse(t, "x.case", writes)
 			c.Loose = true // the baseline names its file
 			if r := p.run(t, c); r.exit() != row.exit || !strings.Contains(r.text, row.want) {
@@ -93,7 +94,7 @@ func TestFailedSetUp(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := open(t, build{OwnBus: true, FailedSetUps: row.reference}, build{OwnBus: true, FailedSetUps: row.target})
+			p := open(t, faulty.Server{OwnBus: true, FailedSetUps: row.reference}, faulty.Server{OwnBus: true, FailedSetUps: row.target})
 			if r := p.run(t, casetest.Parse(t, "x.case", text)); !r.Has(row.want) || (r.exit() == outcome.ExitDifferent) != (row.target == always) {
 				t.Errorf("want %s, got %s", row.want, r)
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 // A server without Redis's bus gets traffic during its migration and beside a dead peer, and its keys are counted afterwards.
@@ -24,9 +25,9 @@ func TestFlawsOfAnotherShape(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := build{Label: otherProduct, Swaps: map[string]string{row.from: row.to}}
+			b := faulty.Server{Label: otherProduct, Swaps: map[string]string{row.from: row.to}}
 			b.Rewrites = map[string]string{"127.0.0.2": "127.0.0.1"} // the address of its proxy
-			r := openWith(t, gate.Options{Without: feature.Bus | feature.NodesConf}, gate.Recorded, b.spec(t, "B")).run(t, builtIn(t, row.in)...)
+			r := openWith(t, gate.Options{Without: feature.Bus | feature.NodesConf}, gate.Recorded, spec(t, b, "B")).run(t, builtIn(t, row.in)...)
 			if (r.ExitCode(outcome.Policy{}) == outcome.ExitOK) != (row.want == "") || !strings.Contains(r.text, row.want) {
 				t.Errorf("want %q, got %s", row.want, r)
 			}
@@ -36,7 +37,7 @@ func TestFlawsOfAnotherShape(t *testing.T) {
 
 func TestBuildsWithTheirOwnBusCompareFinalStates(t *testing.T) {
 	t.Parallel()
-	p := open(t, build{OwnBus: true}, build{OwnBus: true, Swaps: map[string]string{"CLUSTER ADDSLOTS 77": "CLUSTER ADDSLOTS 78"}})
+	p := open(t, faulty.Server{OwnBus: true}, faulty.Server{OwnBus: true, Swaps: map[string]string{"CLUSTER ADDSLOTS 77": "CLUSTER ADDSLOTS 78"}})
 	for slot, want := range map[string]int{"76": outcome.ExitOK, "77": outcome.ExitDifferent} {
 		c, err := scenario.Parse("slot.case", []byte("node a\n----\nok\n\na CLUSTER ADDSLOTS "+slot+"\n----\n+OK\n"))
 		if err != nil {

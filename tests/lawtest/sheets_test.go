@@ -12,13 +12,14 @@ import (
 	"github.com/slotdiff/slotdiff/harness/step/matrix"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 // Each kind of sheet for two builds shows a change that only it can see, and is silent about the row next to it.
 func TestSheetsForTwoBuilds(t *testing.T) {
 	t.Parallel()
-	p := open(t, build{}, build{Swaps: map[string]string{
-		"DEL": "UNLINK", "GETBIT": "BITPOS", "CLIENT UNBLOCK": crash, "CLUSTER FORGET": "CLIENT SETNAME", "ZSCAN": "SSCAN", "ACL USERS": "ACL CAT",
+	p := open(t, faulty.Server{}, faulty.Server{Swaps: map[string]string{
+		"DEL": "UNLINK", "GETBIT": "BITPOS", "CLIENT UNBLOCK": "crash", "CLUSTER FORGET": "CLIENT SETNAME", "ZSCAN": "SSCAN", "ACL USERS": "ACL CAT",
 		"PFCOUNT": "EXISTS",
 	}})
 	sheets, err := vocabulary.Sheets(t.Context(), [2]oracle.Driver{p.Oracle, p.Target}, 0)

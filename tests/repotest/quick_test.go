@@ -17,7 +17,7 @@ var starters = map[string][]string{
 	"httptest":   {"NewServer"},
 	"embedded":   {"Start"},
 	"oracletest": {"Redis", "Server", "Release", "Binary", "Bundled"},
-	"setuptest":  {"Build", "CompileAlone"},
+	"setuptest":  {"Build"},
 	"testscript": {"Run"},
 	"process":    {"Open"}, "bundled": {"Open"}, "container": {"Open"}, "choose": {"Open"}, "sides": {"Open"},
 }

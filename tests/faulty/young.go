@@ -1,74 +1,69 @@
-package flawed
+package faulty
 
 import (
 	"bytes"
 	"math/rand/v2"
-	"net"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
-	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // Panic is what a server logs when it crashes.
 const Panic = "zebrafish overflow"
 
-// Operator is the user as whom the hook of tools/standin logs in.
-const Operator = "operator"
+// commands are those that can have a flaw.
+var commands = strings.Split("GET,SET,DEL,MGET,INCR,TTL,TYPE,KEYS,DBSIZE,FLUSHALL,ROLE,INFO,COMMAND,CONFIG,CLIENT,DEBUG,EVAL,FUNCTION,ACL,HELLO,"+
+	"MULTI,DUMP,PUBLISH,PSYNC,READONLY,ASKING,CLUSTER INFO,CLUSTER MYID,CLUSTER SLOTS,CLUSTER SHARDS,CLUSTER LINKS,CLUSTER NODES,"+
+	"CLUSTER ADDSLOTSRANGE,CLUSTER ADDSLOTS,CLUSTER MEET,CLUSTER SETSLOT,CLUSTER FAILOVER,CLUSTER SAVECONFIG,CLUSTER COUNTKEYSINSLOT", ",")
 
-// Proxy gives one node the flaws of a server.
-type Proxy struct {
-	Server
-	inMulti, assigned, operated, locked atomic.Bool
+var fields = strings.Fields("redis_version redis_mode role cluster_enabled blocked_clients master_repl_offset cluster_state " +
+	"cluster_known_nodes cluster_slots_assigned cluster_current_epoch")
+
+// Draw returns the young server of a seed, which has three to five kinds of flaw, and may also make cases wait in vain.
+func Draw(seed uint64) (s Server) {
+	r := rand.New(rand.NewPCG(seed, 0))
+	some := func(names []string, most int) (out []string) {
+		for _, i := range r.Perm(len(names))[:1+r.IntN(most)] {
+			out = append(out, names[i])
+		}
+		return out
+	}
+	kinds := []func(){
+		func() { s.Missing = some(commands, 12) },
+		func() { s.Stubs, s.Agrees = some(commands, 12), r.IntN(2) == 0 },
+		func() { s.Fields = some(fields, 4) },
+		func() { s.SharedMulti = true },
+		func() { s.Malformed = some(commands, 1)[0] },
+		func() { s.Twice = some(commands, 1)[0] },
+		func() { s.Crashes = some(commands, 1)[0] },
+		func() { s.WrongRole = true },
+		func() { s.OwnBus = true },
+		func() { s.Slow = true },
+		func() { s.Unsteady = true },
+	}
+	for _, i := range r.Perm(len(kinds))[:3+r.IntN(3)] {
+		kinds[i]()
+	}
+	if r.IntN(3) == 0 {
+		s.Disabled = some([]string{"CLIENT TRACKING", "SUBSCRIBE", "SSUBSCRIBE", "BGSAVE", "BGREWRITEAOF"}, 3)
+	}
+	if r.IntN(6) == 0 {
+		s.Locks = some([]string{"WAIT", "COPY", "SAVE"}, 1)[0]
+	}
+	return s
 }
 
-// canned begins the argument of an ECHO whose rest is sent as the reply. The node thus keeps the replies in order.
-const canned = "\x00canned"
-
-// Relay serves a client until either side closes.
-func (p *Proxy) Relay(client, node net.Conn) {
-	defer node.Close()
-	go func() {
-		defer client.Close()
-		for r := resp.NewReader(node, resp.Limits{}); ; {
-			v, err := r.Read()
-			if err != nil {
-				return
-			}
-			_, _ = client.Write(p.reply(v)) // the other direction ends too
-		}
-	}()
-	operator := false
-	for r := resp.NewReader(client, resp.Limits{}); ; {
-		v, err := r.Read()
-		if err != nil || len(v.Elems) == 0 {
-			return
-		}
-		var words []string
-		for _, e := range v.Elems {
-			words = append(words, string(e.Str))
-		}
-		var own string
-		if p.Managed && len(words) == 3 && words[0] == "AUTH" && words[1] == Operator {
-			operator, own = true, "+OK"
-			p.operated.Store(true)
-		} else if !operator {
-			own = p.answer(words)
-		}
-		if own != "" {
-			words = []string{"ECHO", canned + own + "\r\n"}
-		}
-		_, _ = node.Write(resp.AppendCommandStrings(nil, words...)) // the other direction ends too
-	}
+// Broken lists the commands that have no effect on the server.
+func (s *Server) Broken() []string {
+	return slices.DeleteFunc(slices.Concat([]string{s.Malformed, s.Twice, s.Crashes}, s.Missing, s.Stubs), func(name string) bool { return name == "" })
 }
 
 // answer returns the reply that takes the place of a command, or "".
-func (p *Proxy) answer(words []string) string {
+func (p *proxy) answer(words []string) string {
 	line := strings.ToUpper(strings.Join(words[:min(2, len(words))], " ")) + " "
 	is := func(names ...string) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return name != "" && strings.HasPrefix(line, name+" ") })
@@ -121,15 +116,7 @@ func strikes() bool {
 	return once == "" || os.Mkdir(once, 0o700) == nil
 }
 
-// Inspect crashes if that is what the first packet of a read from the bus does to the server.
-func (p *Proxy) Inspect(read []byte) {
-	const typeAt = 13 // its low byte
-	if len(read) > typeAt && bytes.HasPrefix(read, []byte("RCmb")) && p.Crashes == "packet "+bus.Type(read[typeAt]).String() {
-		p.crash()
-	}
-}
-
-func (p *Proxy) crash() {
+func (p *proxy) crash() {
 	if f, err := os.OpenFile(p.FirstCrash, os.O_CREATE|os.O_EXCL, 0o644); err == nil {
 		f.Close()
 		panic("first of its kind")
@@ -138,7 +125,7 @@ func (p *Proxy) crash() {
 }
 
 // reply returns what the client gets for a reply of the node.
-func (p *Proxy) reply(v resp.Value) []byte {
+func (p *proxy) reply(v resp.Value) []byte {
 	if own, ok := bytes.CutPrefix(v.Str, []byte(canned)); ok {
 		return own
 	}
