@@ -82,7 +82,7 @@ func (o Options) mergeRuns(rules *gate.Gate, dirs []string) error {
 	opts := evidence.Options{
 		Dir: o.Output.Dir, Args: o.Args, Policy: o.Rules.Policy(), Render: report.HTML, Markdown: report.Markdown, Table: report.Compatibility,
 	}
-	dir, sum, err := evidence.MergeWith(dirs, opts, func(sum *evidence.Summary) {
+	dir, sum, err := evidence.Merge(dirs, opts, func(sum *evidence.Summary) {
 		sum.Unselected = selection.Unselected(sum)
 		notes, problems = o.checkBaselines(rules, sum)
 		sum.ExitCode = outcome.ExitCode(outcome.Ending{Earlier: []int{sum.ExitCode}, StaleBaseline: errors.Is(problems, gate.ErrStale)})
@@ -106,7 +106,7 @@ func (o Options) checkBaselines(rules *gate.Gate, sum *evidence.Summary) (notes 
 }
 
 func (o Options) mergeCampaigns(dirs []string) error {
-	sum, run, err := campaign.MergeWith(dirs, o.Output.Dir, time.Now(), o.Rules.Policy())
+	sum, run, err := campaign.Merge(dirs, o.Output.Dir, time.Now(), o.Rules.Policy())
 	if err != nil {
 		return err
 	}

@@ -40,13 +40,8 @@ func IsCampaign(dir string) bool {
 
 // Merge combines the shards of a campaign in a new directory below root. It adds up totals and coverage, joins findings with the same
 // cause, and joins the corpora. If a shard ran twice, the newest counts. It also returns the campaign as a run, for reports. Only the
-// shards can be resumed, not the result.
-func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summary, error) {
-	return MergeWith(dirs, root, now, outcome.Policy{})
-}
-
-// MergeWith is [Merge] under a policy. OnlyNew applies if it is set in policy or in every shard.
-func MergeWith(dirs []string, root string, now time.Time, policy outcome.Policy) (*Summary, *evidence.Summary, error) {
+// shards can be resumed, not the result. OnlyNew applies if it is set in policy or in every shard.
+func Merge(dirs []string, root string, now time.Time, policy outcome.Policy) (*Summary, *evidence.Summary, error) {
 	parts, err := readParts(dirs)
 	if err != nil {
 		return nil, nil, fmt.Errorf("merge: %w", err)

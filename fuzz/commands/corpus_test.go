@@ -2,13 +2,14 @@ package commands
 
 import (
 	"bytes"
-	"math/rand/v2"
+	"os"
 	"slices"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/input/corpus"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
 // An episode with new coverage becomes one corpus entry, which reads back with its tokens.
@@ -53,6 +54,7 @@ func TestCorpusCase(t *testing.T) {
 
 // A stream becomes a case that reads back as itself.
 func TestCaseOfStream(t *testing.T) {
+	written := casetest.Load(t, os.DirFS("../../cases/redirect"))
 	for seed := range uint64(10) {
 		topo := topologyOf(seed)
 		g := cmdgen.NewGenerator(seed, topo, nodeIDs(), nil, 64)
@@ -63,7 +65,7 @@ func TestCaseOfStream(t *testing.T) {
 			ops = append(ops, w.Ops()...)
 		}
 		c := caseOf(topo, ops, "note", seed)
-		c.Header = scenario.Generate(rand.New(rand.NewPCG(seed, 1))).Header
+		c.Header = written[seed].Header
 		text := scenario.Format(c)
 		back, err := scenario.Parse(c.Path, text)
 		if err != nil {

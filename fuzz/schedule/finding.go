@@ -12,9 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/textfile"
 )
 
-// maxTries limits the runs that the reduction of a finding may take.
-const maxTries = 2000
-
 // Text returns the file of a schedule that has been reduced. from is its original number of events.
 func Text(small *sim.Schedule, from int, fault sim.Fault, violation *sim.Broken) ([]byte, error) {
 	head := fmt.Sprintf("# seed %d, reduced from %d events to %d\n# %v\n", small.Seed, from, len(small.Events), violation)

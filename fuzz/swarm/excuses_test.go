@@ -352,7 +352,7 @@ func TestDroppedFieldIsNamedWithItsTrace(t *testing.T) {
 		!strings.HasSuffix(sum.Untested[0], "noise/: LLEN: integer of another value") {
 		t.Fatalf("exit code %d, %v, %q", sum.ExitCode, sum.Totals.Facts, sum.Untested)
 	}
-	merged, _, err := campaign.Merge([]string{sum.Dir}, t.TempDir(), time.Now())
+	merged, _, err := campaign.Merge([]string{sum.Dir}, t.TempDir(), time.Now(), outcome.Policy{})
 	if err != nil {
 		t.Fatal(err)
 	}

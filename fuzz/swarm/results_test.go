@@ -31,7 +31,7 @@ func TestSightingInTheSummaryOfARun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := run.AddFinding(parts[1].Result, parts[1].Files, parts[1].Input); err != nil {
+		if _, err := run.AddBug(parts[1].Result, parts[1].Files, parts[1].Input, nil); err != nil {
 			t.Fatal(err)
 		}
 		_, sum, err := run.Finish(func(s *evidence.Summary) { s.Policy, s.ExitCode = policy, policy.Exit(outcome.Sighted) })
@@ -60,7 +60,7 @@ func TestOpenFindingIsNoCrashOfTheTarget(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, addErr := run.AddFinding(parts[0].Result, nil, "")
+		_, addErr := run.AddBug(parts[0].Result, nil, "", nil)
 		_, sum, err := run.Finish(func(*evidence.Summary) {})
 		if err != nil || addErr != nil {
 			t.Fatal(err, addErr)
@@ -84,7 +84,7 @@ func TestUnconfirmedDifferenceShowsTheTargetsAnswer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	entry, err := run.AddFinding(parts[0].Result, nil, "")
+	entry, err := run.AddBug(parts[0].Result, nil, "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestNoiseIsNoChangeOfARun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, addErr := run.AddFinding(parts[0].Result, nil, "")
+		_, addErr := run.AddBug(parts[0].Result, nil, "", nil)
 		dir, sum, err := run.Finish(func(s *evidence.Summary) { s.Policy = policy })
 		if err != nil || addErr != nil {
 			t.Fatal(err, addErr)

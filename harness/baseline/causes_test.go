@@ -21,10 +21,10 @@ func TestDifferences(t *testing.T) {
 			t.Errorf("%s %s: %v", tc.product, tc.version, got)
 		}
 	}
-	if e := d.Match("divergence GET: -MOVED, not nil"); e == nil || !e.Reviewed || e.Line != 3 || e.Reason != "since 8.0" {
+	if e := d.Find(baseline.Hit{Cause: "divergence GET: -MOVED, not nil"}); e == nil || !e.Reviewed || e.Line != 3 || e.Reason != "since 8.0" {
 		t.Errorf("%+v", e)
 	}
-	if e := d.Match("divergence GET: -MOVED"); e != nil {
+	if e := d.Find(baseline.Hit{Cause: "divergence GET: -MOVED"}); e != nil {
 		t.Errorf("a part of a cause matches %+v", e)
 	}
 	again, err := baseline.ParseDifferences("redis-7.0.txt", []byte(d.Entries[0].String()+"\n"+d.Entries[1].String()+"\n"))
@@ -71,7 +71,7 @@ func TestDifferencesOfMany(t *testing.T) {
 		"divergence BLPOP: nothing, not nil":                       0,
 	} {
 		line := 0
-		if e := d.Match(cause); e != nil {
+		if e := d.Find(baseline.Hit{Cause: cause}); e != nil {
 			line = e.Line
 		}
 		if line != want {

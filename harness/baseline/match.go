@@ -112,9 +112,6 @@ func (d *Differences) Spend(then *Differences) {
 	}
 }
 
-// Match is [Differences.Find] for a cause alone.
-func (d *Differences) Match(cause string) *Difference { return d.Find(Hit{Cause: cause}) }
-
 // Find returns the entry for a hit, or nil. No entry is for a crash or a hang of the target.
 func (d *Differences) Find(h Hit) *Difference { return d.find(&h).entry }
 

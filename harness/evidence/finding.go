@@ -8,12 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// AddFinding is [Run.Add] for what a fuzzer has found in a run of two builds. input names the one of its files that replays it.
-func (r *Run) AddFinding(res *verdict.Result, files map[string][]byte, input string) (CaseEntry, error) {
-	return r.AddBug(res, files, input, nil)
-}
-
-// AddBug is [Run.AddFinding] with the page that reports show for it, which may be nil.
+// AddBug is [Run.Add] for what a fuzzer has found. input names the one of its files that replays it. Reports show page, which may be nil.
 func (r *Run) AddBug(res *verdict.Result, files map[string][]byte, input string, page *bugpage.Page) (CaseEntry, error) {
 	folder := CaseFolder(res.Case, res.Mode)
 	file := filepath.Join(r.opts.Dir, r.id, folder, input)

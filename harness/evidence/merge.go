@@ -78,13 +78,8 @@ type caseKey struct {
 // Merge combines runs against one server: shards of one selection, or runs of different cases. If several have a case, the newest result
 // counts, so a retried shard replaces its earlier attempt. A missing shard is reported in the summary and makes the exit code nonzero.
 // Results of another pipeline or build never count. Only the renderers, the directory, the clock and the policy of opts
-// are used. What a shard's policy sets holds for all.
-func Merge(dirs []string, opts Options) (dir string, s *Summary, err error) {
-	return MergeWith(dirs, opts, func(*Summary) {})
-}
-
-// MergeWith is [Merge] with a function that may alter the summary before it is written.
-func MergeWith(dirs []string, opts Options, extra func(*Summary)) (dir string, s *Summary, err error) {
+// are used. What a shard's policy sets holds for all. extra may alter the summary before it is written.
+func Merge(dirs []string, opts Options, extra func(*Summary)) (dir string, s *Summary, err error) {
 	shards, err := readShards(dirs)
 	if err != nil {
 		return "", nil, fmt.Errorf("merge: %w", err)

@@ -39,7 +39,7 @@ func shardDir(t *testing.T, started time.Time, shard string, change func(*Summar
 func merged(t *testing.T, dirs ...string) (string, *Summary) {
 	t.Helper()
 	page := func(s *Summary) ([]byte, error) { return []byte(s.RunID), nil }
-	dir, s, err := Merge(dirs, Options{Dir: t.TempDir(), Render: page, Markdown: page, Now: func() time.Time { return at.Add(time.Hour) }})
+	dir, s, err := Merge(dirs, Options{Dir: t.TempDir(), Render: page, Markdown: page, Now: func() time.Time { return at.Add(time.Hour) }}, func(*Summary) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,11 +147,11 @@ func TestMergeOfAPart(t *testing.T) {
 func TestMergeRefuses(t *testing.T) {
 	a := shardDir(t, at, "", nil, result(verdict.Pass, "redirect/a"))
 	b := shardDir(t, at, "", func(s *Summary) { s.Target.Product = "valkey" }, result(verdict.Pass, "redirect/b"))
-	if _, _, err := Merge([]string{a, b}, Options{Dir: t.TempDir()}); err == nil || !strings.Contains(err.Error(), "the target of ") || !strings.Contains(err.Error(), "valkey") {
+	if _, _, err := Merge([]string{a, b}, Options{Dir: t.TempDir()}, func(*Summary) {}); err == nil || !strings.Contains(err.Error(), "the target of ") || !strings.Contains(err.Error(), "valkey") {
 		t.Errorf("two targets: %v", err)
 	}
 	setuptest.Write(t, filepath.Join(a, "log.jsonl"), "{\"case\n")
-	if _, _, err := Merge([]string{a}, Options{Dir: t.TempDir()}); err == nil || !strings.Contains(err.Error(), "log.jsonl:1: ") {
+	if _, _, err := Merge([]string{a}, Options{Dir: t.TempDir()}, func(*Summary) {}); err == nil || !strings.Contains(err.Error(), "log.jsonl:1: ") {
 		t.Errorf("a broken log: %v", err)
 	}
 }

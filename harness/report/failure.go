@@ -23,13 +23,6 @@ const (
 	around   = 24
 )
 
-// Failure formats a case that did not pass: the location, the phase, the expected and actual answers, and on the last line the command that
-// replays it.
-func Failure(c *evidence.CaseEntry) string {
-	f := finding{class: c.Verdict, count: 1, first: c}
-	return f.full()
-}
-
 // full formats a finding with the details of its first case.
 func (f *finding) full() string {
 	c := f.first

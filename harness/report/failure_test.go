@@ -18,7 +18,7 @@ func TestLabelOfACrash(t *testing.T) {
 	}
 	for name, label := range map[string]string{profile.Unsafe: "a healthy server", profile.Bus: "recorded"} {
 		c := &evidence.CaseEntry{Case: "x", Profile: name, Verdict: verdict.Fail, Phases: []evidence.Phase{{Bad: []evidence.StepEntry{crash}}}}
-		contains(t, Failure(c), "want ("+label+")")
+		contains(t, fullText(c), "want ("+label+")")
 		contains(t, evidence.DiffText(c), "--- "+label)
 	}
 }
@@ -29,7 +29,7 @@ func TestACrashAfterTheRightAnswerIsNotBlamedOnTheCommand(t *testing.T) {
 			Line: 3, Text: "a SET k v", Verdict: verdict.Fail, Want: []string{"+OK"},
 			Target: &evidence.AnswerEntry{Lines: []string{answer}, Fault: "crash of a"},
 		}
-		text := Failure(&evidence.CaseEntry{Case: "x", Verdict: verdict.Fail, Phases: []evidence.Phase{{Bad: []evidence.StepEntry{crash}}}})
+		text := fullText(&evidence.CaseEntry{Case: "x", Verdict: verdict.Fail, Phases: []evidence.Phase{{Bad: []evidence.StepEntry{crash}}}})
 		if strings.Contains(text, "after the right answer") != isAfter {
 			t.Errorf("with the answer %s:\n%s", answer, text)
 		}
@@ -47,4 +47,9 @@ func TestAnIntermittentFailureIsReplayedManyTimes(t *testing.T) {
 			t.Errorf("if %q retries fail:\n%s", retries, text)
 		}
 	}
+}
+
+func fullText(c *evidence.CaseEntry) string {
+	f := finding{class: c.Verdict, count: 1, first: c}
+	return f.full()
 }

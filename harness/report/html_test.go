@@ -223,8 +223,10 @@ func TestHeadline(t *testing.T) {
 		{map[verdict.Verdict]int{verdict.Pass: 3, verdict.Unknown: 1, verdict.OracleFault: 1}, "1 fault of the reference, 1 unclear case, in 2 of 5 cases", verdict.Unknown},
 		{map[verdict.Verdict]int{verdict.Skip: 2}, "Incomplete: 2 not compared", verdict.Unknown},
 	} {
-		s := &evidence.Summary{Counts: c.counts, ExitCode: verdict.ExitCode(c.counts)}
+		s, counts := &evidence.Summary{Counts: c.counts}, outcome.Counts{}
 		for v, n := range c.counts {
+			counts.Ends.Add(v.Outcome(), n)
+			s.ExitCode = counts.ExitCode(outcome.Policy{})
 			for range n {
 				s.Cases = append(s.Cases, evidence.CaseEntry{Verdict: v})
 			}

@@ -9,7 +9,7 @@ import (
 // Edits to a clone do not change the original.
 func TestCloneSharesNothing(t *testing.T) {
 	for seed := range uint64(50) {
-		c := Generate(rand.New(rand.NewPCG(seed, 1)))
+		c := generate(rand.New(rand.NewPCG(seed, 1)))
 		before := Format(c)
 		out := c.Clone()
 		if !bytes.Equal(Format(out), before) {

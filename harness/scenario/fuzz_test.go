@@ -15,7 +15,7 @@ func FuzzScenario(f *testing.F) {
 		f.Add(seed, []byte(head))
 	}
 	f.Fuzz(func(t *testing.T, seed uint64, src []byte) {
-		roundTrip(t, Generate(rand.New(rand.NewPCG(seed, seed))))
+		roundTrip(t, generate(rand.New(rand.NewPCG(seed, seed))))
 		if c, err := Parse("fuzzed.case", src); err == nil {
 			roundTrip(t, c)
 		}

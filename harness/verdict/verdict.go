@@ -2,8 +2,6 @@
 // evidence and report consume. It is data only.
 package verdict
 
-import "github.com/slotdiff/slotdiff/harness/verdict/outcome"
-
 // Verdict is the outcome of one case.
 type Verdict string
 
@@ -25,16 +23,6 @@ const (
 
 // All lists every verdict in the order in which reports count them.
 func All() []Verdict { return []Verdict{Pass, Fail, Known, Skip, Unknown, OracleFault} }
-
-// ExitCode returns the exit code for cases of which only the verdicts are known. A run with no cases, or only skipped ones, proves nothing
-// and gives ExitUsage.
-func ExitCode(counts map[Verdict]int) int {
-	var c outcome.Counts
-	for _, v := range All() {
-		c.Ends.Add(v.Outcome(), counts[v])
-	}
-	return c.ExitCode(outcome.Policy{})
-}
 
 // The modes of a run.
 const (

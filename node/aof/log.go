@@ -108,13 +108,6 @@ type Into struct {
 	Snapshot func(from io.Reader) (size int64, err error)
 }
 
-// Load is like [Log.LoadInto], but rejects a log that has an RDB part.
-func (l *Log) Load(truncate bool, run func(argv [][]byte) error) (Loaded, error) {
-	return l.LoadInto(truncate, Into{Run: run, Snapshot: func(io.Reader) (int64, error) {
-		return 0, errors.New("the file has an RDB preamble, which this caller cannot read")
-	}})
-}
-
 // LoadInto reads every file of the log. With truncate, a last file that ends in the middle of a command is truncated; otherwise, and for
 // any other file, that is an error. CorruptTail truncates any file, but for one before the last it still returns an error, so that the gap
 // is noticed. Mirrors aof.c:loadAppendOnlyFiles.

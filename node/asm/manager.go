@@ -120,9 +120,6 @@ func (m *Manager) Accepts() bool { return m.Importing() && m.task.State >= Accum
 // Importing reports whether this node imports slots.
 func (m *Manager) Importing() bool { return m.task != nil && m.task.Import }
 
-// Migrating reports whether this node gives slots away.
-func (m *Manager) Migrating() bool { return m.task != nil && !m.task.Import }
-
 // Holds reports whether a slot belongs to the current task.
 func (m *Manager) Holds(s uint16) bool { return m.task != nil && m.task.Slots.Has(s) }
 

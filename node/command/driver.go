@@ -26,10 +26,6 @@ func (e *Engine) Keep(arg []byte) { e.keys.Keep(arg) }
 // StartUsers creates the users from the configuration or the ACL file. Mirrors acl.c:ACLLoadUsersAtStartup.
 func (e *Engine) StartUsers() error { return e.users.Start() }
 
-// LoadUsers atomically replaces the users with those in the ACL file. A client whose user only changed permissions stays connected. Mirrors
-// acl.c:ACLLoadFromFile.
-func (e *Engine) LoadUsers() error { return e.users.Load() }
-
 // DetachReplicas disconnects the replicas, so that they learn the new replication ID when they reconnect. Mirrors
 // replication.c:disconnectSlaves.
 func (e *Engine) DetachReplicas() { e.downstream.DisconnectAll() }

@@ -134,14 +134,6 @@ func (d *Dict) removeAt(i int) {
 	}
 }
 
-// Sort puts the fields in the order of less.
-func (d *Dict) Sort(less func(a, b string) int) {
-	slices.SortFunc(d.names, less) // only sets are sorted, whose values are all nil
-	if d.index != nil {
-		d.reindex(0)
-	}
-}
-
 // All calls f for every field in order.
 func (d *Dict) All(f func(name string, val []byte)) {
 	for i, n := range d.names {

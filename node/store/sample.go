@@ -39,17 +39,6 @@ func (db *DB) FirstToExpire(may func(*Object) bool) (first *Object) {
 	return first
 }
 
-// Random returns a key that has not expired, chosen by r, which returns a number
-// below its argument; nil if it finds none.
-func (db *DB) Random(now int64, r func(n int) int) *Object {
-	for range 100 {
-		if o := db.Any(r); o == nil || !o.expired(now) {
-			return o
-		}
-	}
-	return nil
-}
-
 // Any returns a key, expired or not, chosen by r, which returns a number below its argument; nil if there is none.
 func (db *DB) Any(r func(n int) int) *Object {
 	if db.size == 0 {

@@ -51,9 +51,6 @@ const (
 // Limits holds stream-node-max-bytes and stream-node-max-entries. Zero means no limit.
 type Limits struct{ NodeBytes, NodeEntries int64 }
 
-// DefaultLimits are those of a Redis without a configuration file.
-var DefaultLimits = Limits{NodeBytes: 4096, NodeEntries: 100}
-
 // MaxBytes is the maximum size of an entry (STREAM_LISTPACK_MAX_SIZE).
 const MaxBytes = 1 << 30
 

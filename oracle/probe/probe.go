@@ -78,17 +78,6 @@ func closeWith(ctx context.Context, c *redis.Client) (stop func() bool) {
 	return context.AfterFunc(ctx, func() { _ = c.Close() })
 }
 
-// AskServing is like Ask, but requires the server to answer PING. A server that is still loading answers INFO, and may yet fail to start.
-func AskServing(ctx context.Context, addr netip.AddrPort) (Info, error) {
-	c := ClientOver(transport.In(ctx), addr)
-	defer c.Close()
-	defer closeWith(ctx, c)()
-	if err := c.Ping(ctx).Err(); err != nil && strings.HasPrefix(err.Error(), "LOADING ") {
-		return Info{}, fmt.Errorf("PING of %s: %w", addr, err)
-	}
-	return AskOver(ctx, c)
-}
-
 // AskOver is like Ask, but uses the caller's client.
 func AskOver(ctx context.Context, c *redis.Client) (Info, error) {
 	var info Info

@@ -127,7 +127,7 @@ func TestMergeOnlyNew(t *testing.T) {
 		shards, want int
 		onlyNew      bool
 	}{{2, 2, false}, {2, 0, true}, {1, 3, true}} {
-		sum, _, err := campaign.MergeWith(dirs[:tc.shards], t.TempDir(), time.Now(), outcome.Policy{OnlyNew: tc.onlyNew})
+		sum, _, err := campaign.Merge(dirs[:tc.shards], t.TempDir(), time.Now(), outcome.Policy{OnlyNew: tc.onlyNew})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -184,7 +184,7 @@ func TestTurnsAreResumedAndMerged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sum, _, err := campaign.Merge(dirs, t.TempDir(), time.Now())
+	sum, _, err := campaign.Merge(dirs, t.TempDir(), time.Now(), outcome.Policy{})
 	if err != nil {
 		t.Fatal(err)
 	}

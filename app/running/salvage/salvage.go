@@ -69,7 +69,7 @@ func Publish(records [][]byte, stoppedBy string) (dir string, _ error) {
 		return "", err
 	}
 	opts := evidence.Options{Dir: filepath.Dir(plan.Dir), Args: plan.Args, Seal: plan.Seal, Render: report.HTML, Markdown: report.Markdown}
-	dir, _, err = evidence.MergeWith([]string{plan.Dir}, opts, func(merged *evidence.Summary) {
+	dir, _, err = evidence.Merge([]string{plan.Dir}, opts, func(merged *evidence.Summary) {
 		merged.Shard, merged.Selection, merged.Episodes, merged.BusEpisodes = plan.Shard, plan.Selection, plan.Episodes, plan.BusEpisodes
 		merged.Stopped, merged.ExitCode = stoppedBy, outcome.ExitCode(outcome.Ending{Incomplete: true})
 	})

@@ -22,9 +22,6 @@ func Compare(want, got []string) *Diff {
 	return &Diff{slices.Clone(want), slices.Clone(got)}
 }
 
-// shownLength limits how much of a line the one-line summary shows.
-const shownLength = 72
-
 func commonPrefix(a, b string) int {
 	n := min(len(a), len(b))
 	for i := range n {

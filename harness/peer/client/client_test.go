@@ -214,7 +214,7 @@ func TestViolationDoesNotHideLaterOnes(t *testing.T) {
 		"PING": "+PONG\r\n", "ROLE": "*1\r\n$5\r\nslave\r\n", "CLUSTER NODES": string(resp.AppendBulk(nil, []byte(nodes))),
 		"INFO replication": "+role:slave\r\n", "DBSIZE": ":1\r\n", "KEYS *": "*0\r\n", "INFO keyspace": "+\r\n",
 	}
-	_, err := dial(t, serve(t, func(cmd string) string { return answers[cmd] })).Invariants()
+	_, _, err := dial(t, serve(t, func(cmd string) string { return answers[cmd] })).Check(0)
 	want := []string{"CLUSTER NODES: bus port", "ROLE says", "INFO replication does not say", "DBSIZE is 1"}
 	begins := func(err error, text string) bool { return strings.HasPrefix(err.Error(), text) }
 	if got := failure.OfCheck(err); !slices.EqualFunc(got, want, begins) || err.Error() != got[0].Error() {
@@ -246,7 +246,7 @@ func TestInvariants(t *testing.T) {
 			}
 			return answers[cmd]
 		}))
-		id, err := c.Invariants()
+		id, _, err := c.Check(0)
 		if tt.want == "" {
 			if err != nil || id != "e7d1eecce10fd6bb5eb35b9f99a514335d9ba9ca" {
 				t.Errorf("a sound node: %s, %v", id, err)

@@ -13,13 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Invariants checks that a node's view of the cluster, its role and its key index are consistent. It returns the node's id, or "" if the
-// node requires a password. A violation is returned as a *Broken.
-func (c *Conn) Invariants() (id string, err error) {
-	id, _, err = c.Check(0)
-	return id, err
-}
-
 // Check is [Conn.Invariants] for a server that is missing some commands: they are not sent, and the invariants that rest on them are
 // not checked. locked is set if the node asks for a password. id is empty without CLUSTER NODES.
 //

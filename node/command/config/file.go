@@ -104,9 +104,6 @@ func (c *Config) loadLine(line string, include func(string) (string, error)) (re
 	return ""
 }
 
-// Named reports whether a file or the command line set the directive.
-func (c *Config) Named(name string) bool { return c.touched[must(name).Name] }
-
 // CommandLine converts "--name value ..." arguments to configuration lines. Mirrors server.c:main: "--" starts a new directive only if the
 // previous one has an argument.
 func CommandLine(args []string) string {

@@ -8,9 +8,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 )
 
-// Generate returns a random well-formed case. It uses every part of the grammar but tests nothing; it is for round-trip tests of the parser
+// generate returns a random well-formed case. It uses every part of the grammar but tests nothing; it is for round-trip tests of the parser
 // and the formatter.
-func Generate(r *rand.Rand) *Case {
+func generate(r *rand.Rand) *Case {
 	g := generator{r}
 	c := &Case{Comments: g.comment(), Header: g.header()}
 	declared := []string{"a", "p"}
