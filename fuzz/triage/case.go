@@ -106,13 +106,13 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Finding, err erro
 // observation is filed too. A different answer does not stand for a crash or a missing reply, and a difference that the baseline accepts does not
 // stand for any other difference.
 func (t *Triage) standsFor(n named, c Candidate) bool {
-	engineSawFailure := c.Kind == causekey.TargetCrash || c.Kind == causekey.TargetHang || c.Report != "" || c.Late
+	engineSawFailure := c.Kind == causekey.TargetCrash || c.Kind == causekey.TargetHang || c.Report != ""
 	switch {
 	case c.Asked != nil && n.Kind != c.Kind: // the failure that the engine saw may be inherited, and this one not
 		return false
 	case c.Result != nil || n.fault != nil:
 		return true
-	case engineSawFailure:
+	case engineSawFailure, c.Late:
 		return false
 	}
 	return reasonToAccept(t.opts.Baseline, n.parts) == "" || slices.ContainsFunc(n.parts, func(p verdict.Cause) bool { return strings.HasPrefix(p.Key, c.Key) })
@@ -134,7 +134,10 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 		plan.Reruns = confirm.Reference
 	}
 	for _, alone := range []bool{true, false} {
-		if alone && plan.Reruns == confirm.Both || !alone && plan.Reruns == confirm.Reference {
+		if alone && plan.Reruns == confirm.Both { // the plan has no runs of the reference alone
+			continue
+		}
+		if !alone && plan.Reruns == confirm.Reference { // the plan has no other runs
 			continue
 		}
 		var mu sync.Mutex
@@ -204,9 +207,15 @@ func (j caseRules) isSettled(ctx context.Context, f *finding) bool {
 	} else if f.candidate.Asked.IsInherited() || f.remembered {
 		f.ruled = f.cause.asSeenOnBoth()
 	}
-	accepted := f.cause.Trigger == "" && reasonToAccept(j.opts.Baseline, f.cause.parts) != "" // reduction could change only the trigger
-	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && j.reference == refkind.OtherBuild
-	return accepted || excused || j.onlyLists(f.cause.Kind) || j.isOpenBug(f)
+	switch {
+	case f.cause.Trigger == "" && reasonToAccept(j.opts.Baseline, f.cause.parts) != "": // reduction could change only the trigger
+		return true
+	case f.ruled.IsInherited():
+		return true
+	case f.ruled.IsFixed() && j.reference == refkind.OtherBuild: // between two builds, a fix passes
+		return true
+	}
+	return j.onlyLists(f.cause.Kind) || j.isOpenBug(f)
 }
 
 func (j caseRules) file(ctx context.Context, p proof) *Finding {

@@ -207,12 +207,20 @@ func (n named) asRun(c, input *scenario.Case) subject.Run {
 	return subject.Run{Failures: []*subject.Failure{{Signature: n.signature, Step: step}}}
 }
 
-// asksReference reports whether a finding is a failure of the target whose input still has to be tried on the reference. That is needless if the
-// engine has done so, except for a hang: an engine does not repeat a hang, so it cannot know whether its few runs on the reference were enough.
+// asksReference reports whether a finding is a failure of the target whose input still has to be tried on the reference.
 func (t *Triage) asksReference(f *finding) bool {
-	asked := f.candidate.Asked != nil && !f.candidate.onBoth() && f.cause.Kind == f.candidate.Kind && f.cause.Kind != causekey.TargetHang
 	ofTarget := f.cause.fault != nil && !f.cause.Kind.OfOracle()
-	return ofTarget && !asked && !f.alwaysReduce && CanAsk(t.opts.Oracle, t.opts.Target)
+	if !ofTarget || !CanAsk(t.opts.Oracle, t.opts.Target) {
+		return false
+	}
+	if f.alwaysReduce { // it is reduced whatever the reference does
+		return false
+	}
+	if f.cause.Kind == causekey.TargetHang { // an engine does not repeat a hang, so it cannot know whether its few runs on the reference were enough
+		return true
+	}
+	askedByEngine := f.candidate.Asked != nil && !f.candidate.onBoth() && f.cause.Kind == f.candidate.Kind
+	return !askedByEngine
 }
 
 // crashTime is how long after an input a server may still crash from that input. It lets the server's timers run twice.

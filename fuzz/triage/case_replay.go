@@ -52,7 +52,8 @@ func readsState(key string) bool {
 
 func (t caseReplayer) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
 	found, failures, complete := t.show(ctx, b, t.opts.Oracle == nil)
-	if complete && t.opts.Oracle != nil && tracker.IsFiled(b) && b.IsAnswer() { // the sides may agree only because the reference has the bug too
+	isFiledAnswer := tracker.IsFiled(b) && b.IsAnswer()
+	if complete && t.opts.Oracle != nil && isFiledAnswer { // the sides may agree only because the reference has the bug too
 		_, saved, _ := t.show(ctx, b, true)
 		if at := slices.IndexFunc(saved, b.IsShownBy); at >= 0 {
 			saved[at].Inherited = tracker.Yes

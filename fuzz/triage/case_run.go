@@ -132,7 +132,8 @@ func prepare(c Candidate, source string) (*scenario.Case, error) {
 	for _, st := range out.Steps() {
 		// The runner learns the topology from the steps that succeed, so those keep their expected answers. It needs them to build the same topology
 		// in another way.
-		if succeeds := len(st.Expect) == 1 && (st.Expect[0] == "ok" || st.Expect[0] == "+OK"); !verb.HasCondition(st) && !succeeds {
+		succeeds := len(st.Expect) == 1 && (st.Expect[0] == "ok" || st.Expect[0] == "+OK")
+		if !verb.HasCondition(st) && !succeeds {
 			st.Expect = nil
 		}
 	}

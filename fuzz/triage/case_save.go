@@ -46,7 +46,10 @@ func (t *Triage) save(ctx context.Context, f *finding) (*Finding, error) {
 // dropStepsAfterCrash ends the case at the step at which its result noticed the target's crash. A rerun may notice it sooner than the run that the case
 // was cut by. The later steps would then be saved without answers, and fail a replay on a server that has been fixed.
 func (f *finding) dropStepsAfterCrash() {
-	if f.cause.Kind == causekey.TargetCrash && f.result != nil && len(f.result.Steps) > 0 && f.result.Steps[len(f.result.Steps)-1].Faulty() {
+	if f.cause.Kind != causekey.TargetCrash || f.result == nil {
+		return
+	}
+	if steps := f.result.Steps; len(steps) > 0 && steps[len(steps)-1].Faulty() {
 		f.reduced, _ = cut(f.reduced, f.result)
 	}
 }
@@ -66,7 +69,8 @@ func (t *Triage) describe(f *finding) Finding {
 	if f.ambiguous || unprovenCrash && needsProof {
 		t.withoutReplay(&g, f.tally.OutOfTime || f.ambiguous)
 	}
-	repeatedByEngine := f.candidate.Late || f.candidate.Small || f.candidate.Stable && !f.candidate.seenOnce
+	seenSteadily := f.candidate.Stable && !f.candidate.seenOnce
+	repeatedByEngine := f.candidate.Late || f.candidate.Small || seenSteadily
 	if t.reference == refkind.OtherBuild && f.cause.fault == nil && !repeatedByEngine {
 		g.Doubt(f.tally)
 	}

@@ -76,7 +76,11 @@ func (p *proof) reproduced() bool { return p.trial.Hits+p.trial.Shared > 0 }
 // counts reports whether the failure has reproduced, and nothing excuses it.
 func (p *proof) counts() bool {
 	o := p.outcome()
-	return o == outcome.InheritedUnsafe || p.trial.Ruling == judge.Confirmed && p.trial.Hits > 0 && o != outcome.Undecided
+	if o == outcome.InheritedUnsafe { // the reference's failure is no excuse for it
+		return true
+	}
+	reproduced := p.trial.Ruling == judge.Confirmed && p.trial.Hits > 0
+	return reproduced && o != outcome.Undecided
 }
 
 func (p *proof) isSmall() bool { return p.reduced || p.failure.Input.Steps() <= subject.FewSteps }
@@ -176,7 +180,8 @@ func (j *job) observationOf(f *subject.Failure, reduced bool) judge.Observation 
 	}
 	if j.sidesRace() {
 		o.Reduced = j.reference == refkind.OtherBuild // the step of a failure is known
-		o.Listed = o.Class == judge.Fatal && f.Row != "" && !f.Cause.Kind.OfOracle() && j.trustsTable()
+		isFatalToTarget := o.Class == judge.Fatal && !f.Cause.Kind.OfOracle()
+		o.Listed = isFatalToTarget && f.Row != "" && j.trustsTable()
 	} else {
 		o.Reduced, o.Fuzzed = reduced, reduced && f.Kind.IsFatal()
 		o.ByStack = j.reference == refkind.OtherBuild && j.bugs.IsStored()
@@ -249,7 +254,8 @@ func (s *sampler) try(ctx context.Context, o judge.Observation, plan confirm.Pla
 // leavesDoubt reports whether a trial in virtual time has shown neither that a failure is new, nor that the reference has it under the same seed.
 func leavesDoubt(t judge.Trial) bool {
 	survives := t.OfOtherSide() == "" && !slices.ContainsFunc(t.Table.Controls, func(c judge.Sample) bool { return c.Reference.Unfinished })
-	isNew := t.Hits > 0 && t.Hits == t.Runs && survives && !t.OutOfTime
+	failsAlways := t.Hits > 0 && t.Hits == t.Runs
+	isNew := failsAlways && survives && !t.OutOfTime
 	isOld := t.Shared > 0 && t.Controls == 1
 	return !isNew && !isOld
 }

@@ -48,7 +48,11 @@ func (c *Candidate) done() {
 // f is a [subject.Separable].
 func isProbablyOld(f *subject.Failure) bool {
 	r := f.Engine.Format().Register
-	return isSeparable(f) && (r.Excused(f.Signature) > 0 && r.Reference.Has(f.Signature) || r.Pooled("", f.Signature).Examined)
+	if !isSeparable(f) {
+		return false
+	}
+	seenOnReference := r.Excused(f.Signature) > 0 && r.Reference.Has(f.Signature)
+	return seenOnReference || r.Pooled("", f.Signature).Examined
 }
 
 // screen returns nil for a hit of a known bug. Otherwise it returns the failure, if possible on an input from which the triggers of known bugs have
@@ -97,7 +101,13 @@ func (j *job) isOnlyListed(f *subject.Failure) bool {
 // sampled decides whether to reduce a failure that needs the trigger of a known bug, and so is probably that bug. It returns nil for most such
 // failures, and f for a few, which are reduced anyway: a second bug may need the same trigger for its set-up.
 func (j *job) sampled(f *subject.Failure) *subject.Failure {
-	if j.hasDoubled() && j.search.Err() == nil && (!j.announced || j.drawsSample(f)) {
+	if !j.hasDoubled() { // each sample needs twice as many hits as the one before
+		return nil
+	}
+	if j.search.Err() != nil { // samples are taken only beside the search
+		return nil
+	}
+	if !j.announced || j.drawsSample(f) {
 		return f
 	}
 	return nil

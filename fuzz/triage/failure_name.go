@@ -48,7 +48,11 @@ func (j *job) rowOf(ctx context.Context, p *proof) string {
 // any write shows would count as new for each command. A complete reduction has done that already.
 func (j *job) generalize(ctx context.Context, p *proof, b *tracker.Bug) {
 	hints, ok := p.failure.Evidence.(subject.Hints)
-	if !ok || p.reduced || !p.isSmall() || !j.bugs.IsStored() || j.bugs.Match(b) != nil {
+	if !ok || p.reduced || !p.isSmall() {
+		return
+	}
+	seemsNew := j.bugs.IsStored() && j.bugs.Match(b) == nil
+	if !seemsNew {
 		return
 	}
 	if plain := hints.Plainest(ctx); plain != nil {

@@ -23,7 +23,9 @@ func (j *job) isWorthReducing(p *proof) bool {
 	case !p.reproduced():
 		return false
 	case !isSeparable(p.failure): // its runs take seconds, and a smaller input would get the same ruling
-		return p.trial.Ruling == judge.Confirmed && (o == "" || o.IsFixed() && j.reference != refkind.OtherBuild) && !j.isOpen(p)
+		isFailingFix := o.IsFixed() && j.reference != refkind.OtherBuild // between two builds, a fix passes
+		mayFail := o == "" || isFailingFix
+		return p.trial.Ruling == judge.Confirmed && mayFail && !j.isOpen(p)
 	case p.excused():
 		return j.hasDoubled() && j.format.Avoid != nil || j.bugs.IsStored()
 	default:
@@ -51,7 +53,9 @@ func (j traceRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 		defer j.failures.reductions.Add(-1)
 	}
 	limit := j.search
-	if isUrgent := j.reference == refkind.OtherBuild || j.bugs.IsStored() && !j.hasResisted; isUrgent && !p.excused() && !j.likely {
+	mayBeNewBug := j.bugs.IsStored() && !j.hasResisted
+	isUrgent := j.reference == refkind.OtherBuild || mayBeNewBug
+	if isUrgent && !p.excused() && !j.likely {
 		defer PauseSearch(ctx)()
 		limit = ctx
 	}

@@ -102,8 +102,8 @@ func Ruled(t judge.Tally, class judge.Class) Finding {
 // field Ruling.
 func (g *Finding) Rule(o outcome.Outcome) {
 	g.Ruling = o
-	blamesNeither := o == outcome.Varies || o == outcome.Busy || o == outcome.Waived || o == outcome.Outlier
-	if blamesNeither {
+	switch o {
+	case outcome.Varies, outcome.Busy, outcome.Waived, outcome.Outlier:
 		g.Noise, g.OutOfTime = max(1, g.Noise), false
 	}
 }
@@ -200,7 +200,8 @@ func (g *Finding) folder(c cause.Cause) string {
 
 // Learnable reports whether a baseline can accept the group: it is a confirmed difference of the target, and no crash or hang.
 func (g *Finding) Learnable() bool {
-	return g.Reproducible() && g.Noise == 0 && g.Ruling != outcome.Undecided && (g.Kind == causekey.Divergence || g.Kind == cause.Invariant)
+	confirmed := g.Reproducible() && g.Noise == 0 && g.Ruling != outcome.Undecided
+	return confirmed && (g.Kind == causekey.Divergence || g.Kind == cause.Invariant)
 }
 
 // Severity returns the severity of the group's cause.

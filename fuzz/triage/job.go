@@ -154,7 +154,8 @@ func (j *job) reduceFailure(ctx, limit context.Context, p proof) proof {
 		j.fail(err)
 		tries += n
 		small, stage := j.confirmSmallest(ctx, &p, stages, limit.Err() == nil)
-		if hasSlipped := j.maySlip(&p) && !facts.OnlyTarget; stage < 0 && (hasSlipped || j.format.ShrinksStrictly) {
+		hasSlipped := j.maySlip(&p) && !facts.OnlyTarget
+		if stage < 0 && (hasSlipped || j.format.ShrinksStrictly) {
 			continue
 		}
 		if stage < 0 {

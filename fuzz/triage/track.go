@@ -86,7 +86,8 @@ func (t *Triage) track(g *Finding, found *tracker.Bug) []evidence.File {
 		found.ID, found.Status = filed.ID, filed.Status
 	}
 	isOpen := tracker.IsFiled(found) && !found.Status.Fails()
-	if isOpen && (counts || g.Outcome() == outcome.VirtualOnly) || t.isUnprovenHit(g, found) {
+	isProvenHit := counts || g.Outcome() == outcome.VirtualOnly
+	if isOpen && isProvenHit || t.isUnprovenHit(g, found) {
 		g.Rule(outcome.Duplicate)
 	}
 	if counts {
@@ -105,7 +106,8 @@ func (t *Triage) track(g *Finding, found *tracker.Bug) []evidence.File {
 func (t *Triage) isFirstInherited(g *Finding) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return g.Ruling.IsInherited() && g.Signature.OfProcess() && g.Signature != failure.Hang && t.byKey[g.key()] == nil
+	endsProcess := g.Signature.OfProcess() && g.Signature != failure.Hang
+	return g.Ruling.IsInherited() && endsProcess && t.byKey[g.key()] == nil
 }
 
 // match returns the stored bug that matches a failure, assuming that only the target has the failure. It returns nil if there is none.
@@ -155,7 +157,13 @@ func (t *Triage) resume(g *Finding) {
 		return
 	}
 	b, err := tracker.ReadFile(tracker.ReproducerIn(filepath.Join(t.opts.Dir, filepath.Base(g.Dir))))
-	if err != nil || g.BugID == "" && (!b.Reduced || t.opts.Bugs.IsStored()) {
+	if err != nil {
+		return
+	}
+	if g.BugID == "" && t.opts.Bugs.IsStored() { // the campaign has not filed it
+		return
+	}
+	if g.BugID == "" && !b.Reduced { // its trigger is not known
 		return
 	}
 	b.Fuzzer, b.Title, b.Row, b.Status = t.opts.Fuzzer, tracker.Title(nil, g.Title), g.Inherited, tracker.Open

@@ -167,9 +167,11 @@ func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause 
 	recorded := v
 	v.Known, v.Ends = b.AcceptHit(HitOf(v, c.Name()))
 	v.Known, v.Ends = cmp.Or(v.Known, recorded.Known), v.Ends || recorded.Ends
+	learns := b.file != "" || b.offers
+	excused := v.Outcome != "" && b.referenceKind == refkind.OtherBuild // between two builds, such a difference passes without an entry
 	if v.Known != "" {
 		v.Outcome = ""
-	} else if (b.file != "" || b.offers) && (v.Outcome == "" || b.referenceKind != refkind.OtherBuild) {
+	} else if learns && !excused {
 		v.Known, v.New, v.Outcome = "new for "+b.file, true, "" // [Baseline.Write] says what became of it
 	}
 	return v

@@ -58,7 +58,9 @@ func (b *Baseline) remarkOn(bug *bugs.Bug, c *scenario.Case, step *verdict.Step)
 	case step.Faulty() && len(steps) == 0 && release != "":
 		return fmt.Sprintf("this is bug %s of %s", bug.Name, release.Title()),
 			fmt.Sprintf("; the baseline line \"skip | bugs=%s | REASON\" puts it aside", release.Series()), false
-	case step.Faulty() || len(steps) == 0 || number < steps[0] || step.Line == 0:
+	case step.Faulty() || len(steps) == 0: // a bug shows either as a failure or in the answers to its steps
+		return "", "", false
+	case number < steps[0] || step.Line == 0: // the step comes before the bug shows, or is the final state
 		return "", "", false
 	}
 	all, err := witness.All()

@@ -20,7 +20,9 @@ func (b *Baseline) BindForFuzzing(id oracle.Identity) {
 		switch named := slices.Index(b.lists, d); {
 		case named >= 0 && !againstRedis:
 			b.lists = slices.Delete(b.lists, named, named+1)
-		case named < 0 && againstRedis && b.referenceKind != refkind.OtherBuild && len(d.Entries) > 0 && d.Covers(id.Product, id.Version):
+		case named >= 0 || !againstRedis:
+		case b.referenceKind == refkind.OtherBuild: // no version decides between two builds
+		case len(d.Entries) > 0 && d.Covers(id.Product, id.Version):
 			b.lists = append(b.lists, d)
 		}
 	}

@@ -105,7 +105,10 @@ func (l *Listed) accepts(cause string, h *Hit) (step int, ok bool) {
 		return 0, h.isNamedBy(cause)
 	}
 	id := h.StepUnder(cause)
-	step = slices.IndexFunc(l.Steps, func(s Step) bool { return s.ID == id && (s.Value == "" || s.Value == h.Value || h.lacksCommand()) })
+	step = slices.IndexFunc(l.Steps, func(s Step) bool {
+		anyValue := s.Value == "" || h.lacksCommand()
+		return s.ID == id && (anyValue || s.Value == h.Value)
+	})
 	return step, step >= 0
 }
 
@@ -139,7 +142,7 @@ func Pattern(name string) string {
 		switch {
 		case strings.ContainsRune(`*?[\`, r):
 			b.WriteString(`\` + string(r))
-		case r <= ' ' || r > '~' || r == '|' || r == '#':
+		case r <= ' ' || r > '~', strings.ContainsRune("|#", r):
 			b.WriteByte('?')
 		default:
 			b.WriteRune(r)

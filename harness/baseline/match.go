@@ -80,13 +80,24 @@ func (d *Differences) Covers(product, version string) bool {
 type server struct{ product, version string }
 
 func (s server) covers(product, version string) bool {
-	return (s.product == "" || s.product == product) && (s.version == "" || version == s.version || strings.HasPrefix(version, s.version+"."))
+	if s.product != "" && s.product != product {
+		return false
+	}
+	return s.version == "" || version == s.version || strings.HasPrefix(version, s.version+".")
 }
 
 // applies reports whether an entry's qualifiers match a hit, and it has not expired. It ignores the cause.
 func (d *Differences) applies(e *Difference, h *Hit) bool {
-	return !e.Spent && !e.Expired(h.At) && e.isAbout(h.Product, h.Version, h.onceRedis) && (e.Mode == "" || e.Mode == h.Mode) &&
-		(e.Case == "" || d.matchesCase(e.Case, h.Case)) && (e.With == "" || hasAny(h.Input, e.With))
+	switch {
+	case e.Spent || e.Expired(h.At):
+	case !e.isAbout(h.Product, h.Version, h.onceRedis):
+	case e.Mode != "" && e.Mode != h.Mode:
+	case e.Case != "" && !d.matchesCase(e.Case, h.Case):
+	case e.With != "" && !hasAny(h.Input, e.With):
+	default:
+		return true
+	}
+	return false
 }
 
 // hasAny reports whether a text contains one of the words, which commas separate, in either case.
@@ -108,7 +119,10 @@ func (e *Difference) Expired(at time.Time) bool { return !e.Expires.IsZero() && 
 func (d *Differences) Spend(then *Differences) {
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		e.Spent = e.Spent || e.Once != "" && slices.ContainsFunc(then.Entries, func(o Difference) bool { return o.Once == e.Once && o.Cause == e.Cause })
+		isSame := func(o Difference) bool { return o.Once == e.Once && o.Cause == e.Cause }
+		if e.Once != "" && slices.ContainsFunc(then.Entries, isSame) {
+			e.Spent = true
+		}
 	}
 }
 
@@ -146,7 +160,12 @@ func (d *Differences) find(h *Hit) use {
 func (d *Differences) ofGroup(h *Hit) *Difference {
 	group := h.groups()
 	for i := range d.Entries {
-		if e := &d.Entries[i]; e.Listing == nil && (group.In(e.Cause) || e.Cause == h.Cause && !h.Follows) && d.applies(e, h) {
+		e := &d.Entries[i]
+		if e.Listing != nil {
+			continue
+		}
+		sharesBug := e.Cause == h.Cause && !h.Follows
+		if (group.In(e.Cause) || sharesBug) && d.applies(e, h) {
 			return e
 		}
 	}
@@ -159,7 +178,11 @@ func (d *Differences) listings(h *Hit) iter.Seq2[*Difference, *Listed] {
 		id := caseID(".", h.Case)
 		for i := range d.Entries {
 			e := &d.Entries[i]
-			if e.Listing == nil || e.Cause != h.exact() && e.Listing.ID == "" || !d.applies(e, h) {
+			if e.Listing == nil {
+				continue
+			}
+			mayList := e.Cause == h.exact() || e.Listing.ID != "" // a named list of cases may stand for several causes
+			if !mayList || !d.applies(e, h) {
 				continue
 			}
 			for j := range e.Listing.Cases {

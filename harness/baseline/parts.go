@@ -24,7 +24,14 @@ func stepOf(p causekey.Part) Step {
 func (h *Hit) Steps(cause string, varies bool) (out []Step) {
 	parts := causekey.ParseParts(h.Parts)
 	absent := !slices.ContainsFunc(parts, func(p causekey.Part) bool { return p.Value != causekey.Absent })
-	byParts := len(parts) > 0 && (absent || !varies && (len(parts) > 1 || h.Follows || parts[0].Size != causekey.Inner))
+	var byParts bool
+	switch {
+	case len(parts) == 0:
+	case absent: // a missing part has no value that could vary
+		byParts = true
+	case !varies:
+		byParts = len(parts) > 1 || h.Follows || parts[0].Size != causekey.Inner
+	}
 	if !byParts {
 		out = append(out, Step{ID: h.StepUnder(cause)})
 		if !varies {

@@ -76,7 +76,8 @@ func columns(line string) []string {
 	blank := func(i int) bool { return line[i] == ' ' || line[i] == '\t' }
 	out, start := make([]string, 0, 3), 0
 	for i := 1; i+1 < len(line) && len(out) < 2; i++ {
-		if line[i] == '|' && i > start && blank(i-1) && blank(i+1) {
+		standsAlone := blank(i-1) && blank(i+1)
+		if line[i] == '|' && i > start && standsAlone {
 			out, start = append(out, line[start:i-1]), i+2
 		}
 	}
@@ -85,7 +86,8 @@ func columns(line string) []string {
 
 func (d *reader) read(n int, line string) error {
 	words := strings.Fields(line)
-	if !slices.Contains(statuses, words[0]) && len(words) > 4 && (words[0] != listedWord || d.listing == nil) {
+	continuesListing := words[0] == listedWord && d.listing != nil
+	if !slices.Contains(statuses, words[0]) && !continuesListing && len(words) > 4 { // a date in the fifth field marks a [caseEntry]
 		if _, err := time.Parse(time.DateOnly, words[4]); err == nil {
 			old, err := parseEntry(line)
 			if err != nil {

@@ -58,8 +58,8 @@ func (b *Baseline) OmitIn(c *scenario.Case) (o bus.Omit) {
 func (b *Baseline) acceptRecorded(c *scenario.Case, res *verdict.Result, step *verdict.Step, found []verdict.Cause) {
 	number := stepNumber(c, step)
 	for _, r := range b.Recordings(c) {
-		if t := step.Target; t != nil && t.Fault != nil && t.Fault.Kind == verdict.FaultInvariant &&
-			r.End == (panel.End{Step: number, Kind: panel.Fails, Reason: runner.RecordedFault(t.Fault)}) {
+		if step.Target.FaultKind() == verdict.FaultInvariant &&
+			r.End == (panel.End{Step: number, Kind: panel.Fails, Reason: runner.RecordedFault(step.Target.Fault)}) {
 			for i := range found {
 				found[i].Known, found[i].Ends = r.Server.Short()+" breaks the same invariant", true
 			}
@@ -76,7 +76,8 @@ func (b *Baseline) acceptRecorded(c *scenario.Case, res *verdict.Result, step *v
 			theirs = cause.Parts(c, res, &recorded)
 		}
 		for i, v := range found {
-			if exact || slices.ContainsFunc(theirs, func(t verdict.Cause) bool { return t.Key == v.Key && t.Exact == v.Exact && t.Value == v.Value }) {
+			isSame := func(t verdict.Cause) bool { return t.Key == v.Key && t.Exact == v.Exact && t.Value == v.Value }
+			if exact || slices.ContainsFunc(theirs, isSame) {
 				found[i].Known = r.Server.Short() + " answers the same"
 			}
 		}

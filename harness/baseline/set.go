@@ -175,7 +175,8 @@ func (e *Difference) coversUnnamedCases() bool {
 func (s *Set) Wide(d *Differences) (lines []int) {
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		if s.about(e) && !e.Expired(s.now) && e.belongsToCases() && e.coversUnnamedCases() {
+		inForce := s.about(e) && !e.Expired(s.now)
+		if inForce && e.belongsToCases() && e.coversUnnamedCases() {
 			lines = append(lines, e.Line)
 		}
 	}

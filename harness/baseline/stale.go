@@ -194,8 +194,9 @@ func (s *Set) Prune(d *Differences, fullRun bool) (removed, narrowed int, err er
 func (s *Set) withoutFixedMembers(d *Differences, e Difference, used []string, fullRun bool) Difference {
 	theme, members := causekey.ParseList(e.Cause)
 	members = slices.DeleteFunc(members, func(m string) bool { return !slices.Contains(used, m) })
-	if len(members) > 0 && e.Listing.ID != "" && !strings.HasPrefix(theme, causekey.Divergence) &&
-		!slices.ContainsFunc(e.Listing.Cases, func(l Listed) bool { return !s.wouldShow(d, l.Case, fullRun) }) {
+	isGroup := len(members) > 0 && e.Listing.ID != "" && !strings.HasPrefix(theme, causekey.Divergence)
+	isUncovered := func(l Listed) bool { return !s.wouldShow(d, l.Case, fullRun) }
+	if isGroup && !slices.ContainsFunc(e.Listing.Cases, isUncovered) {
 		e.Cause = causekey.List(theme, members)
 	}
 	return e
@@ -207,13 +208,14 @@ func (t *layout) apply(changes map[int]string) {
 	deleted := false
 	for i, line := range t.lines {
 		text, changed := changes[i+1]
+		afterBlank := len(out) == 0 || strings.TrimSpace(out[len(out)-1]) == ""
 		switch {
 		case changed && text == "", deleted && strings.HasPrefix(line, alsoMark):
 			deleted = true
 			continue
 		case changed:
 			line = text
-		case deleted && t.blank(i) && (len(out) == 0 || strings.TrimSpace(out[len(out)-1]) == ""):
+		case deleted && t.blank(i) && afterBlank:
 			continue
 		}
 		out, deleted = append(out, line), false

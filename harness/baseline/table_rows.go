@@ -24,7 +24,10 @@ const (
 
 // selects reports whether a word of such an entry stands for a bug.
 func selects(word string, b *bugs.Bug) bool {
-	return word == allBugs || word == b.Name || strings.Contains(word, "-") && b.Affects(bugs.Release(word).Identity())
+	if word == allBugs || word == b.Name {
+		return true
+	}
+	return strings.Contains(word, "-") && b.Affects(bugs.Release(word).Identity()) // a release, such as valkey-9.1
 }
 
 // fixedBugs returns the words of an entry "ok | fixes=...", or nil for any other.

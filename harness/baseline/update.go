@@ -58,7 +58,9 @@ func (d *Differences) append(t *layout, entries []Difference, now time.Time) {
 func (d *Differences) unwritten(t *layout, entries []Difference, now time.Time) (out []Difference) {
 	for _, e := range entries {
 		i := slices.IndexFunc(d.Entries, func(old Difference) bool {
-			return old.Cause == e.Cause && old.Case == e.Case && old.Listing == nil && e.Listing == nil && old.Expired(now)
+			isSame := old.Cause == e.Cause && old.Case == e.Case
+			listsCases := old.Listing != nil || e.Listing != nil
+			return isSame && !listsCases && old.Expired(now)
 		})
 		switch {
 		case e.Offered && offered(t.lines, e):

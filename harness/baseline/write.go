@@ -168,7 +168,8 @@ func hitOf(c *evidence.CaseEntry, d evidence.Difference) Hit {
 // causeOf is the text of the entry for a group of keys.
 func causeOf(keys []string) string {
 	first, grouped := causekey.GroupOf(keys[0])
-	if !grouped || len(keys) == 1 && first.Theme != causekey.MissingCommands && first.Theme != causekey.AnyWording {
+	isAlwaysList := first.Theme == causekey.MissingCommands || first.Theme == causekey.AnyWording
+	if !grouped || len(keys) == 1 && !isAlwaysList {
 		return keys[0]
 	}
 	var members []string
@@ -200,7 +201,9 @@ func (b *Baseline) listedEntries(hits evidence.Hits) (out []Difference) {
 	for _, mode := range []string{verdict.Strict, verdict.Hardened} {
 		own := slices.DeleteFunc(slices.Clone(hits), func(h evidence.Hit) bool {
 			return h.In.Mode != mode || mode == verdict.Hardened && slices.ContainsFunc(hits, func(s evidence.Hit) bool {
-				return s.In.Mode == verdict.Strict && s.In.Case == h.In.Case && s.Step == h.Step && exact(s) == exact(h) && (s.Varies || value(s) == value(h))
+				samePlace := s.In.Case == h.In.Case && s.Step == h.Step && exact(s) == exact(h)
+				sameValue := s.Varies || value(s) == value(h)
+				return s.In.Mode == verdict.Strict && samePlace && sameValue // the strict hit's entry covers both modes
 			})
 		})
 		if len(own) == 0 {

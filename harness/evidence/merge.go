@@ -188,7 +188,12 @@ func chooseResults(shards []*shard) {
 		repeated := slices.ContainsFunc(shards[:n], func(newer *shard) bool { return newer.repeats(sh.Summary) })
 		for i := range sh.Cases {
 			key := keyOf(&sh.Cases[i])
-			if !repeated && !chosen[key] && !unfinished[key.name] && !sh.isTriedAgain(key.name, shards[:n]) {
+			switch {
+			case repeated: // a newer run has repeated the whole shard
+			case chosen[key]: // a newer run has a result
+			case unfinished[key.name]: // a newer run did not reach the case
+			case sh.isTriedAgain(key.name, shards[:n]):
+			default:
 				sh.taken[key], sh.counted = true, append(sh.counted, sh.Cases[i])
 			}
 		}

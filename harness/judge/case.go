@@ -67,7 +67,11 @@ type Pair struct {
 
 // NotPassed reports whether a result has failed or is inconclusive, and so needs the judge's ruling.
 func NotPassed(r *verdict.Result) bool {
-	return r.Verdict == verdict.Fail || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault || r.SetupFailed() && r.FailsAsNotRun()
+	switch r.Verdict {
+	case verdict.Fail, verdict.Unknown, verdict.OracleFault:
+		return true
+	}
+	return r.SetupFailed() && r.FailsAsNotRun()
 }
 
 // observation is a step that did not pass, in one run.

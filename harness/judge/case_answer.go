@@ -9,10 +9,16 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
-// needsControl reports whether the reference must run alone before a different answer is judged, to see whether its own answer varies. That is
-// unnecessary if the reference has just answered as recorded. Nor is it needed for a final snapshot, which has had its own trial.
+// needsControl reports whether the reference must run alone before a different answer is judged, to see whether its own answer varies.
 func (c *Case) needsControl(st *verdict.Step) bool {
-	return c.Reference != nil && st.Line != 0 && (st.Oracle == nil || !c.AsRecorded || c.isFromTables(st))
+	if c.Reference == nil {
+		return false
+	}
+	if st.Line == 0 { // a final snapshot has had its own trial
+		return false
+	}
+	answeredAsRecorded := st.Oracle != nil && c.AsRecorded
+	return !answeredAsRecorded || c.isFromTables(st)
 }
 
 func (c *Case) isFromTables(st *verdict.Step) bool {
@@ -187,7 +193,10 @@ func (c *Case) hideNoise(line int) {
 // hide applies a mask to the step on a line of a result, and recomputes the step's verdict and causes.
 func (p *Pair) hide(res *verdict.Result, line int, mask noise.Mask) {
 	at := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Line == line })
-	if at < 0 || res.Steps[at].Faulty() || res.Steps[at].Verdict != verdict.Fail && res.Steps[at].Verdict != verdict.Known {
+	if at < 0 || !res.Steps[at].Differs() {
+		return
+	}
+	if res.Steps[at].Faulty() { // no mask hides a failure
 		return
 	}
 	st := &res.Steps[at]

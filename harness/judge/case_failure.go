@@ -29,7 +29,7 @@ func failures(r *verdict.Result, side verdict.Source) (out []incident) {
 		switch a := answerOf(st, side); {
 		case st.Verdict == verdict.Skip && failedSetUp(r, side):
 			f.Failure, f.timing = failure.SetUp, true
-		case !serverFailed(a) || st.Verdict == verdict.Known:
+		case !a.ServerFailed() || st.Verdict == verdict.Known:
 			continue
 		default:
 			f.Failure, f.timing = SignatureOf(r, st, side), a.Fault.Timing
@@ -165,11 +165,6 @@ func Urgent(r *verdict.Result) bool {
 		slices.ContainsFunc(failures(r, verdict.Target), certain) && r.Profile == profile.Unsafe
 }
 
-// serverFailed reports whether an answer, which may be nil, has a crash, a hang or a broken invariant, as opposed to an error of the harness.
-func serverFailed(a *verdict.Answer) bool {
-	return a != nil && a.Fault != nil && a.Fault.Kind != verdict.FaultHarness
-}
-
 // accusedFails reports whether the side that is on trial has gone wrong in a run, in whatever way.
 func (q *question) accusedFails(r *verdict.Result) bool {
 	if q.OfReference {
@@ -181,10 +176,14 @@ func (q *question) accusedFails(r *verdict.Result) bool {
 // authorityUnasked reports whether the time ran out before the live, trusted reference was sent the step at which the target failed. It is then
 // unknown whether the reference fails there too.
 func (c *Case) authorityUnasked(o observation, t Tally) bool {
-	return c.Pair == nil && c.Reference != nil && t.OutOfTime && t.Controls == 0 && o.step.Oracle == nil
+	isTrusted := c.Pair == nil && c.Reference != nil
+	wasAsked := t.Controls > 0 || o.step.Oracle != nil
+	return isTrusted && !wasAsked && t.OutOfTime
 }
 
 // vanished reports whether a trial has run to its end, and neither side has shown the failure again.
 func (t Tally) vanished() bool {
-	return t.Ruling != Inherited && t.Runs > 0 && t.Hits == 0 && !t.OutOfTime
+	hasEnded := t.Runs > 0 && !t.OutOfTime
+	shownAgain := t.Hits > 0 || t.Ruling == Inherited
+	return hasEnded && !shownAgain
 }

@@ -178,5 +178,5 @@ func endedByLastStep(r *verdict.Result) bool {
 
 // differsOnlyNow reports whether the step st differs in a repetition, although old, the same step in the first run, passed or was noise.
 func differsOnlyNow(old, st *verdict.Step) bool {
-	return (old.Verdict == verdict.Pass || old.Outcome == outcome.Varies) && (st.Verdict == verdict.Fail || st.Verdict == verdict.Known)
+	return (old.Verdict == verdict.Pass || old.Outcome == outcome.Varies) && st.Differs()
 }

@@ -64,14 +64,17 @@ func (t Tally) Doubt() outcome.Outcome {
 }
 
 func flaky(o outcome.Outcome) bool {
-	return o == outcome.Late || o == outcome.Unconfirmed || o == outcome.Rare || o == outcome.Retried
+	return slices.Contains([]outcome.Outcome{outcome.Late, outcome.Unconfirmed, outcome.Rare, outcome.Retried}, o)
 }
 
 // mark copies to res the outcome of a step that went wrong in another run of the case. If res has no such step, the outcome goes to its final
 // state.
 func mark(res *verdict.Result, o observation) {
 	worse := func(old outcome.Outcome) bool {
-		return old == "" || o.ruled.Rule().Exit > old.Rule().Exit || o.ruled == outcome.Unconfirmed && old.Rule().NotNew
+		if old == "" || o.ruled.Rule().Exit > old.Rule().Exit {
+			return true
+		}
+		return o.ruled == outcome.Unconfirmed && old.Rule().NotNew // what is not confirmed may still be new
 	}
 	switch st := stepAt(res, o.step.Line); {
 	case o.run == res:
@@ -100,7 +103,8 @@ func (c *Case) reviseVerdicts(res *verdict.Result) *verdict.Result {
 		if c.Pair != nil && res.NotRun {
 			res.NotRun, res.Unreached = false, outcome.ReferenceStops
 		}
-		if (st.Line == 0 || c.Pair != nil || c.isFromTables(st)) && st.Outcome == outcome.Varies { // the noise has not ended the case
+		outlastsNoise := st.Line == 0 || c.Pair != nil || c.isFromTables(st) // elsewhere, noise ends the case
+		if st.Outcome == outcome.Varies && outlastsNoise {
 			st.Verdict, res.Verdict, res.Reason, res.Cause = verdict.Pass, verdict.Pass, "", ""
 			if len(res.Causes) > 0 {
 				res.Verdict = verdict.Known

@@ -90,7 +90,8 @@ func (t *Table) crashesBoth(tally Tally) bool {
 func (t Trial) enter(r register.Register, input string) {
 	seen := t.Table.Seen.Target.Failure
 	// Do not count a trial in which the reference has failed with another signature: only a reduction can tell whether that is the same failure.
-	if renamed := t.Shared == 0 && t.OfOtherSide() != ""; t.Policy.Sequential && !renamed && !t.Table.obstructed() {
+	renamed := t.Shared == 0 && t.OfOtherSide() != ""
+	if t.Policy.Sequential && !renamed && !t.Table.obstructed() {
 		s := t.Table.failureSymptom()
 		r.Count(input, seen, register.Counts{Runs: s.of, Hits: s.hits, Shared: s.shared})
 	}

@@ -13,8 +13,14 @@ import (
 // target, or if a baseline accepts it and so has published it already. Any other failure may be in a released build, and so be a vulnerability.
 // onReference says that the reference has failed too, on the same input or with the same signature.
 func Public(o outcome.Outcome, reference refkind.Kind, onReference bool) bool {
+	if onReference {
+		return false
+	}
+	if o == outcome.Accepted {
+		return true
+	}
 	ofTarget := o == outcome.Different || o == outcome.VirtualOnly
-	return !onReference && (ofTarget && reference.IsLive() || o == outcome.Accepted)
+	return ofTarget && reference.IsLive() // only a live reference can show that the failure is new
 }
 
 // Private returns the line numbers of the steps of a case whose failures must stay out of a public log ([Public]). Line 0 stands for the checks

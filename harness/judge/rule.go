@@ -114,7 +114,13 @@ func Rule(t Table, p Policy) (tally Tally, more Request) {
 // Reproduces reports whether a problem of class c is confirmed if it has shown in hits of runs reruns, against a reference that is right by
 // definition. A failure needs one hit. A [Difference] needs a hit in every run, or [OftenEnough] hits.
 func Reproduces(c Class, hits, runs int) bool {
-	return hits > 0 && (c != Difference || hits == runs || hits >= OftenEnough)
+	if hits == 0 {
+		return false
+	}
+	if c != Difference {
+		return true
+	}
+	return hits == runs || hits >= OftenEnough
 }
 
 // askAuthority is [Rule] for a reference that is right by definition. The target is excused for whatever that reference shows even once.
@@ -189,11 +195,14 @@ func (t *Table) explainedNoise() int {
 // reproduced. How often the other side must run alone depends on whether the problem reproduces always or only sometimes, and one rerun does not
 // show which.
 func (t *Table) needsFullRound(p Policy, tally Tally) bool {
-	return p.Limit > 0 && t.HasControl && tally.Runs < roundSize && tally.Hits > 0 && p.Round == 1
+	retriesSingly := p.Limit > 0 && p.Round == 1
+	reproducedEarly := tally.Hits > 0 && tally.Runs < roundSize
+	return t.HasControl && retriesSingly && reproducedEarly
 }
 
 // deservesRound reports whether an unconfirmed problem gets more reruns. After a whole round in which it has not shown, only a broken invariant
 // does.
 func (t *Table) deservesRound(p Policy, tally Tally) bool {
-	return tally.Runs == 0 || tally.Hits > 0 || t.Class == Broken || p.Round == 1
+	missedWholeRound := tally.Runs > 0 && tally.Hits == 0 && p.Round != 1
+	return !missedWholeRound || t.Class == Broken
 }

@@ -75,8 +75,14 @@ func (t *Table) same(seen, got Shown) bool {
 	if got.Failure == seen.Failure {
 		return seen.Failure != ""
 	}
+	if !t.Reduced { // a long input may trigger several bugs
+		return false
+	}
 	bothCrashed := got.Failure.Crashed() && seen.Failure.Crashed()
-	if !t.Reduced || got.Step != seen.Step || !bothCrashed || t.hasOtherStack(seen.Failure, got.Failure) {
+	if !bothCrashed || got.Step != seen.Step {
+		return false
+	}
+	if t.hasOtherStack(seen.Failure, got.Failure) {
 		return false
 	}
 	// After an invalid read, it is random how far a server gets within the step.
@@ -84,7 +90,8 @@ func (t *Table) same(seen, got Shown) bool {
 }
 
 func (t *Table) hasOtherStack(seen, other failure.Signature) bool {
-	return t.ByStack && seen.HasStack() && other.HasStack() && !seen.SamePlace(other)
+	bothHaveStacks := seen.HasStack() && other.HasStack()
+	return t.ByStack && bothHaveStacks && !seen.SamePlace(other)
 }
 
 // corruptsBoth reports whether seen and other, the failures of the two sides, may come from the same corrupt memory. irregular is set if seen does

@@ -111,7 +111,13 @@ func WithLater(first, whole *verdict.Result) *verdict.Result {
 	out.Steps, out.Causes, out.Sides = nil, nil, whole.Sides
 	for _, step := range whole.Steps {
 		own := slices.DeleteFunc(slices.Clone(whole.Causes), func(v verdict.Cause) bool { return v.Line != step.Line || step.Verdict == verdict.Pass })
-		if step.Verdict != verdict.Pass && (len(own) == 0 || step.Outcome != "" || step.Verdict == verdict.OracleFault) {
+		switch {
+		case step.Verdict == verdict.Pass:
+		case len(own) == 0: // the step could not run
+			continue
+		case step.Outcome != "": // the judge has excused it
+			continue
+		case step.Verdict == verdict.OracleFault: // it says nothing about the target
 			continue
 		}
 		for _, v := range own {

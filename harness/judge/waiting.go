@@ -23,7 +23,10 @@ func (t Trial) ForCollection() Trial {
 // hasReturned reports whether a failure that an earlier campaign left unconfirmed has shown again, and never on the reference. A slow measurement
 // needs more, because either of two equal builds is sometimes the slower one: it must have shown in [OftenEnough] reruns in all.
 func (t Trial) hasReturned() bool {
-	return t.Table.Waited.Hits > 0 && t.Shared == 0 && (t.Table.Duty != KeepUp || t.Hits >= OftenEnough)
+	if t.Table.Waited.Hits == 0 || t.Shared > 0 {
+		return false
+	}
+	return t.Table.Duty != KeepUp || t.Hits >= OftenEnough
 }
 
 // WaitingRuns is how many runs later campaigns give an unconfirmed failure, in all, before it lapses. A failure that comes in one run of four shows

@@ -73,7 +73,7 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 		if all == nil {
 			return
 		}
-		differed := func(st verdict.Step) bool { return st.Verdict == verdict.Fail || st.Verdict == verdict.Known }
+		differed := func(st verdict.Step) bool { return st.Differs() }
 		if !r.cfg.judgesEnd && slices.ContainsFunc(r.res.Steps, differed) { // the judge may repeat the case without those steps
 			r.res.End = outcome.AfterExcuse
 			r.res.Facts.Add(r.res.End, len(all))

@@ -248,7 +248,7 @@ type Frame struct {
 
 // Faulty reports whether a side cannot continue, because a server or the harness failed.
 func (s *Step) Faulty() bool {
-	return s.Oracle != nil && s.Oracle.Fault != nil || s.Target != nil && s.Target.Fault != nil
+	return s.Oracle.FaultKind() != "" || s.Target.FaultKind() != ""
 }
 
 // TargetFailed reports whether the target crashed, hung or broke an invariant in a way that a busy machine cannot explain.
@@ -288,3 +288,17 @@ func (a *Answer) Given() []string {
 	}
 	return append([]string{}, a.Lines...)
 }
+
+// Differs reports whether the step shows a difference, accepted or not.
+func (s *Step) Differs() bool { return s.Verdict == Fail || s.Verdict == Known }
+
+// FaultKind returns the kind of the answer's fault. It is empty if the answer has none, or is nil.
+func (a *Answer) FaultKind() FaultKind {
+	if a == nil || a.Fault == nil {
+		return ""
+	}
+	return a.Fault.Kind
+}
+
+// ServerFailed reports whether the server, and not the harness, has failed to give the answer. a may be nil.
+func (a *Answer) ServerFailed() bool { return a.FaultKind() != "" && a.FaultKind() != FaultHarness }

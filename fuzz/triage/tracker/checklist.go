@@ -96,11 +96,15 @@ func (c *Collection) TriedPacket(row string, passes bool) {
 	}
 }
 
-// isWorse reports whether a failure makes its line on the checklist worse. The effect of a packet that corrupts memory varies from run to run, so a
-// line that already fails gets worse only if the packet's own case, from the table of known bugs, does more harm on another build.
+// isWorse reports whether a failure makes its line on the checklist worse.
 func (c *Collection) isWorse(found *Bug) bool {
 	was := c.checklist.lines[found.Row]
-	return was.harm == survives || found.OfTable && found.harm() > was.harm && !isSameBuild(was.since, c.build)
+	if was.harm == survives {
+		return true
+	}
+	// The effect of a packet that corrupts memory varies from run to run. So a line that already fails gets worse only if the packet's own case,
+	// from the table of known bugs, does more harm on another build.
+	return found.OfTable && found.harm() > was.harm && !isSameBuild(was.since, c.build)
 }
 
 // listing returns the checklist's bug if a failure is on the checklist already, and otherwise nil.
@@ -123,10 +127,16 @@ func asDuplicate(b *Bug) *Bug {
 // table of known bugs passes does not belong there: it shows another bug or a partial fix, and needs its own reproducer. matched is the stored bug
 // that is the [Same] as the failure, or nil.
 func (c *Collection) belongsOnChecklist(found *Bug, matched *entry) bool {
-	if !c.IsStored() || !found.isCatalogedPacket() || matched != nil && !found.OfTable {
+	if !c.IsStored() || !found.isCatalogedPacket() {
 		return false
 	}
-	return found.OfTable || slices.Contains(c.checklist.failsNow, found.Row) || !c.isWorse(found)
+	if found.OfTable { // it is the packet's own case
+		return true
+	}
+	if matched != nil { // it already has a folder
+		return false
+	}
+	return slices.Contains(c.checklist.failsNow, found.Row) || !c.isWorse(found)
 }
 
 // checkOff enters a failure in the checklist. If the failure's bug also has its own folder, as an earlier release of slotdiff may have made, that
@@ -155,7 +165,8 @@ func (c *Collection) checkOff(found *Bug, matched *entry) *Bug {
 func (c *Collection) wasFiledWithAnother(found *Bug) bool {
 	_, isListed := c.checklist.lines[found.Row]
 	return !isListed && c.first(func(e *entry) bool {
-		return e.wasStored() && e.Kind == Case && e.main().was != Fixed && failsAlike(e.Bug, found)
+		wasUnfixed := e.wasStored() && e.main().was != Fixed
+		return e.Kind == Case && wasUnfixed && failsAlike(e.Bug, found)
 	}) != nil
 }
 

@@ -77,7 +77,9 @@ func (c *Collection) mergeChecklist(other *checklist) {
 	}
 	for row, theirs := range other.lines {
 		own, isListed := c.checklist.lines[row]
-		if day, theirDay := dayOf(own.since), dayOf(theirs.since); !isListed || theirDay > day || theirDay == day && theirs.harm > own.harm {
+		isLater := dayOf(theirs.since) > dayOf(own.since)
+		isWorseThatDay := dayOf(theirs.since) == dayOf(own.since) && theirs.harm > own.harm
+		if !isListed || isLater || isWorseThatDay {
 			c.checklist.lines[row] = theirs
 		}
 	}

@@ -64,8 +64,13 @@ func (c *Collection) isUndecided(e *entry) bool {
 	has := func(a Answer) bool {
 		return slices.ContainsFunc(c.family(e), func(other *entry) bool { return other.present == a })
 	}
-	lacksProof := has(Unknown) || e.Status != Fixed // a bug whose own reproducers pass may still wait for its row's
-	return e.duplicateOf == nil && c.isFollowed(e) && !has(Yes) && lacksProof
+	if e.duplicateOf != nil { // the older bug stands for it
+		return false
+	}
+	if !c.isFollowed(e) || has(Yes) {
+		return false
+	}
+	return has(Unknown) || e.Status != Fixed // a bug whose own reproducers pass may still wait for its row's
 }
 
 func (n *News) sort() {
@@ -162,5 +167,11 @@ func (n *News) With(other *News) *News {
 }
 
 func (s Status) outweighs(other Status) bool {
-	return s != Fixed && (other == Fixed || s.Fails() && !other.Fails())
+	if s == Fixed {
+		return false
+	}
+	if other == Fixed { // any sighting outweighs a fix
+		return true
+	}
+	return s.Fails() && !other.Fails()
 }

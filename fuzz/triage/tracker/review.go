@@ -126,7 +126,13 @@ func (c *Collection) closeIfFixed(main *entry) {
 
 // passesItsOwn reports whether a bug is not yet marked as fixed, although all reproducers in its folder have passed often enough.
 func (c *Collection) passesItsOwn(main *entry) bool {
-	mayFail := func(e *entry) bool { return e.present == Yes || e.damaged || e.hasInput() && e.present != No }
+	mayFail := func(e *entry) bool {
+		if e.damaged { // a reproducer that cannot be read proves nothing
+			return true
+		}
+		undecided := e.hasInput() && e.present != No
+		return e.present == Yes || undecided
+	}
 	return main.Status != Fixed && !slices.ContainsFunc(c.family(main), mayFail) && !c.isRaceWithLiveStack(main)
 }
 
@@ -192,15 +198,20 @@ func (c *Collection) shrunk(e *entry, small *Bug) {
 // to that. The folders of known bad packets stay as they are, because the checklist stands for them.
 func (c *Collection) joinDuplicates() {
 	unfixed := c.where(func(e *entry) bool {
+		if e.duplicateOf != nil || e.isCatalogedPacket() {
+			return false
+		}
 		identified := e.Signature.HasStack() || e.IsSmall()
 		stillFails := (e.Status == Open || e.Status == New) && e.present == Yes
-		return e.duplicateOf == nil && stillFails && identified && !e.isCatalogedPacket()
+		return stillFails && identified
 	})
 	slices.SortStableFunc(unfixed, func(a, b *entry) int { return b.Status.order() - a.Status.order() }) // the announced ones first
 	for i, e := range unfixed {
 		at := slices.IndexFunc(unfixed[:i], func(older *entry) bool { return Same(older.Bug, e.Bug) })
 		switch {
-		case at < 0 || e.DuplicateOf != "" || !e.wasStored() && e.Status == New: // the finding of this campaign names its folder
+		case at < 0:
+		case e.DuplicateOf != "": // its record already names another bug
+		case !e.wasStored() && e.Status == New: // the finding of this campaign names its folder
 		case e.Status == New && c.moveToVariants(e, unfixed[at].main()):
 		default:
 			c.update(e, func(b *Bug) { b.Status, b.DuplicateOf = Open, unfixed[at].ID })

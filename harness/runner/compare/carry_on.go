@@ -26,9 +26,13 @@ func (j *Judge) carryOn(st *verb.Reading, rest []*verb.Reading, step *verdict.St
 	}
 }
 
-// looksFurther reports whether the run wants more than the first difference of a case. A sheet goes on by its own rules.
+// looksFurther reports whether the run wants more than the first difference of a case.
 func (j *Judge) looksFurther() bool {
-	return j.cfg.Plan != nil && j.cfg.Causes != nil && !j.cfg.Explore && !j.cfg.FailFast && j.sheet == nil
+	if j.sheet != nil { // a sheet goes on by its own rules
+		return false
+	}
+	wantsFirstOnly := j.cfg.Explore || j.cfg.FailFast
+	return j.cfg.Plan != nil && j.cfg.Causes != nil && !wantsFirstOnly
 }
 
 // beginsWithCommand reports whether the next step is a command, which does not wait, and is no part of a set-up.

@@ -14,25 +14,28 @@ import (
 // case does not contain, and does not add the step to the result.
 func (j *Judge) Check(step *verdict.Step) {
 	step.Verdict = judgeStep(step)
-	if j.cfg.Explore && step.Verdict == verdict.Fail && !step.Faulty() && step.Oracle != nil &&
-		!slices.Equal(step.Oracle.Lines, step.Want) {
+	answersDiffer := step.Verdict == verdict.Fail && !step.Faulty()
+	referenceDeparts := step.Oracle != nil && !slices.Equal(step.Oracle.Lines, step.Want)
+	if j.cfg.Explore && answersDiffer && referenceDeparts {
 		step.Verdict = verdict.Unknown // the reference did not meet the condition of a wait or hold
 	}
-	j.over = j.over || step.Verdict == verdict.Fail || step.Verdict == verdict.Skip || step.Faulty() ||
-		j.cfg.Explore && step.Verdict == verdict.Unknown
+	switch {
+	case step.Verdict == verdict.Fail, step.Verdict == verdict.Skip, step.Faulty():
+		j.over = true
+	case j.cfg.Explore && step.Verdict == verdict.Unknown: // the later steps have no recorded answers to go by
+		j.over = true
+	}
 	if j.cfg.Causes != nil {
 		j.accept(step)
 	}
 	if step.Verdict == verdict.Pass {
 		return
 	}
-	// A verdict that ends the case overrides earlier ones, and unknown overrides known.
 	before := j.res.Verdict
 	if before == verdict.Fail && !fatal(step) { // the case has only gone on after its failure; see [Judge.carryOn]
 		return
 	}
-	if before == verdict.Pass || step.Verdict != verdict.Unknown && step.Verdict != verdict.Known ||
-		before == verdict.Known && step.Verdict == verdict.Unknown {
+	if overrides(step.Verdict, before) {
 		j.res.Verdict = step.Verdict
 		j.res.Cause = judge.Explain(step)
 		if step.Verdict == verdict.Skip {
@@ -92,9 +95,9 @@ func (j *Judge) end(step *verdict.Step, why string) {
 func derailed(step *verdict.Step) string {
 	o, t := step.Oracle, step.Target
 	switch {
-	case o != nil && o.Fault != nil:
+	case o.FaultKind() != "":
 		return ""
-	case t != nil && t.Fault != nil && t.Fault.Kind == verdict.FaultHarness:
+	case t.FaultKind() == verdict.FaultHarness:
 		first, _, _ := strings.Cut(t.Fault.Detail, "\n")
 		return "the target cannot run this step after an accepted difference: " + first
 	case t != nil && t.Fault != nil: // an invariant violation
@@ -125,10 +128,21 @@ func (j *Judge) nameFaults() {
 	}
 }
 
+// overrides reports whether the verdict of a step replaces the one that its case had before.
+func overrides(step, before verdict.Verdict) bool {
+	switch step {
+	case verdict.Known:
+		return before == verdict.Pass
+	case verdict.Unknown:
+		return before == verdict.Pass || before == verdict.Known
+	}
+	return true // any other verdict ends the case
+}
+
 // fatal reports whether the target crashed or hung.
 func fatal(step *verdict.Step) bool {
-	t := step.Target
-	return t != nil && t.Fault != nil && (t.Fault.Kind == verdict.FaultCrash || t.Fault.Kind == verdict.FaultHang)
+	kind := step.Target.FaultKind()
+	return kind == verdict.FaultCrash || kind == verdict.FaultHang
 }
 
 // judgeStep compares the reference, the target and the recording. The reference is right unless the other two agree against it. A failure of the
@@ -136,25 +150,27 @@ func fatal(step *verdict.Step) bool {
 func judgeStep(step *verdict.Step) verdict.Verdict {
 	o, t := step.Oracle, step.Target
 	switch {
-	case o != nil && o.Fault != nil && o.Fault.Kind == verdict.FaultHarness:
+	case o.FaultKind() == verdict.FaultHarness:
 		return verdict.Unknown
-	case o != nil && o.Fault != nil:
+	case o.ServerFailed():
 		return verdict.OracleFault
-	case t != nil && t.Fault != nil && t.Fault.Kind != verdict.FaultHarness:
+	case t.ServerFailed():
 		return verdict.Fail
 	case judge.Lacking(step) != "" && !matchesRecording(step):
 		return verdict.Skip
-	case t != nil && t.Fault != nil:
+	case t.FaultKind() == verdict.FaultHarness:
 		return verdict.Unknown
-	case o != nil && t != nil && !slices.Equal(o.Lines, t.Lines) && !slices.Equal(t.Lines, step.Want):
-		return verdict.Fail
-	case o != nil && !slices.Equal(o.Lines, step.Want):
-		return verdict.Unknown
-	case o == nil && t != nil && !slices.Equal(t.Lines, step.Want):
-		return verdict.Fail
-	default:
-		return verdict.Pass
 	}
+	targetDeparts := t != nil && !slices.Equal(t.Lines, step.Want)
+	switch {
+	case targetDeparts && o == nil: // the recording is the reference
+		return verdict.Fail
+	case targetDeparts && !slices.Equal(o.Lines, t.Lines): // neither of the others agrees with the target
+		return verdict.Fail
+	case o != nil && !slices.Equal(o.Lines, step.Want): // the reference departs from its own recording
+		return verdict.Unknown
+	}
+	return verdict.Pass
 }
 
 // lacks returns the outcome of a step that a side cannot run.

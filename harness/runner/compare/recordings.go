@@ -54,7 +54,11 @@ func (j *Judge) AllowLike(like []*panel.Recording) {
 // overridden reports whether an override, which is a line in a set of recorded answers that people have written, takes the answers to a step out
 // of the comparison. No override covers a failure, such as a crash, or a missing reply.
 func (j *Judge) overridden(number int, step *verdict.Step) bool {
-	if step.Faulty() || step.Target == nil || j.c.Header.TargetOnly || noReply(step.Target.Lines) && !noReply(step.Want) {
+	if step.Target == nil || j.c.Header.TargetOnly { // no answers are compared
+		return false
+	}
+	lacksReply := noReply(step.Target.Lines) && !noReply(step.Want)
+	if step.Faulty() || lacksReply {
 		return false
 	}
 	return j.c.Overrides[number] != "" || slices.ContainsFunc(j.recordings.own, func(rec *panel.Recording) bool { return rec.Overrides[number] != "" })
@@ -89,7 +93,8 @@ func (rs *recordings) stop(number int) string {
 		}
 	}
 	for _, l := range rs.like {
-		if !l.End.Covers(number) && (l.End.Kind == panel.Varies || l.End.Kind == panel.Lacks && l.followed) {
+		sharesLack := l.End.Kind == panel.Lacks && l.followed
+		if !l.End.Covers(number) && (l.End.Kind == panel.Varies || sharesLack) {
 			return l.Silence()
 		}
 	}
@@ -152,7 +157,10 @@ func (j *Judge) sameAnswer(op *verb.Reading) panel.Same {
 		if packet {
 			a, b = omitText(j.cfg.Omit, a), omitText(j.cfg.Omit, b)
 		}
-		return slices.Equal(a, b) || packet && lenient && SameDespiteDialect(a, b)
+		if packet && lenient && SameDespiteDialect(a, b) {
+			return true
+		}
+		return slices.Equal(a, b)
 	}
 }
 
@@ -174,7 +182,8 @@ func (j *Judge) stopEarly(why string, reason outcome.Outcome) {
 // needs and the reference does not have.
 func (j *Judge) Conclude(lacks feature.Set) {
 	why := j.missingCommand.need
-	if p := j.recordings.any; p != nil && (j.res.Verdict == verdict.Pass || j.res.Verdict == verdict.Known && !j.over) {
+	acceptedToEnd := j.res.Verdict == verdict.Known && !j.over
+	if p := j.recordings.any; p != nil && (j.res.Verdict == verdict.Pass || acceptedToEnd) {
 		j.res.Agreeing, why = p.Agreeing()
 	}
 	if lacks != 0 && why == "" {

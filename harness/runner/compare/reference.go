@@ -55,7 +55,10 @@ func (j *Judge) SetWant(op *verb.Reading, step *verdict.Step) {
 		noteMissingReply(op, step.Oracle, *j.cfg.Oracle)
 		j.outOfStep.note(op, step, *j.cfg.Oracle)
 	}
-	if step.Oracle != nil && step.Oracle.Lacks == "" && (j.cfg.Foreign || j.cfg.Explore && !(st.Conditional() && st.Expect != nil)) {
+	referenceAnswered := step.Oracle != nil && step.Oracle.Lacks == ""
+	hasCondition := st.Conditional() && st.Expect != nil
+	isUnrecorded := j.cfg.Explore && !hasCondition
+	if referenceAnswered && (j.cfg.Foreign || isUnrecorded) {
 		step.Want = step.Oracle.Lines
 	}
 	j.setWantOfRow(op, step)
@@ -77,8 +80,13 @@ func departure(op *verb.Reading, step *verdict.Step) string {
 // the recording, and reports whether it did. A crash, a hang or a broken invariant of the target counts all the same.
 func (j *Judge) voidedBySubstitute(step *verdict.Step) bool {
 	o, t := step.Oracle, step.Target
-	if j.departure == "" || j.res.Verdict == verdict.Fail || t.Fault != nil && t.Fault.Kind != verdict.FaultHarness ||
-		!step.Faulty() && slices.Equal(o.Lines, t.Lines) {
+	if j.departure == "" {
+		return false
+	}
+	if j.res.Verdict == verdict.Fail || t.ServerFailed() { // a failure counts all the same
+		return false
+	}
+	if !step.Faulty() && slices.Equal(o.Lines, t.Lines) { // the sides agree
 		return false
 	}
 	step.Verdict, j.over = verdict.Unknown, true
@@ -89,7 +97,8 @@ func (j *Judge) voidedBySubstitute(step *verdict.Step) bool {
 // noteRefusedStart notes that the reference refused to start a node that the case needs. The expected block may be that very refusal, if
 // it was recorded from the reference.
 func noteRefusedStart(op *verb.Reading, step *verdict.Step, id oracle.Identity) {
-	if a := step.Oracle; verb.Has[*verb.StartNode](op) && verb.Is(op.Step.Original(), verb.OK) && a.Fault == nil && !verb.Is(a.Lines, verb.OK) {
+	needsStart := verb.Has[*verb.StartNode](op) && verb.Is(op.Step.Original(), verb.OK)
+	if a := step.Oracle; needsStart && a.Fault == nil && !verb.Is(a.Lines, verb.OK) {
 		a.Lacks, step.Want = "a node that "+id.Short()+" "+strings.Join(a.Lines, ": "), []string{verb.OK}
 	}
 }
@@ -97,7 +106,8 @@ func noteRefusedStart(op *verb.Reading, step *verdict.Step, id oracle.Identity) 
 // noteMissingReply notes that the reference did not answer a command that has a recorded reply. Every later command on that connection would
 // time out too.
 func noteMissingReply(op *verb.Reading, a *verdict.Answer, id oracle.Identity) {
-	if _, is := op.Op.(*verb.Command); is && a.Fault == nil && verb.Is(a.Lines, verb.Nothing) && !verb.Is(op.Step.Expect, verb.Nothing) {
+	needsReply := verb.Has[*verb.Command](op) && !verb.Is(op.Step.Expect, verb.Nothing)
+	if needsReply && a.Fault == nil && verb.Is(a.Lines, verb.Nothing) {
 		a.Lacks = fmt.Sprintf("a reply at line %d, which %s does not give", op.Step.Line, id.Short())
 	}
 }
@@ -128,7 +138,13 @@ func (j *Judge) MissesCommand() bool {
 // noteMissingCommand inspects the reference's answer to a step. unknown is set if the step is not to be judged, and skip, unless it is empty, says
 // why the case ends at that step.
 func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (unknown bool, skip string) {
-	if !j.cfg.Foreign && op.Step.Replaced == nil || step.Target == nil || step.Faulty() || verb.Has[*verb.Row](op) {
+	if !j.cfg.Foreign && op.Step.Replaced == nil { // the answer is that of the release which the case was recorded from
+		return false, ""
+	}
+	if step.Target == nil || step.Faulty() {
+		return false, ""
+	}
+	if verb.Has[*verb.Row](op) { // judgeRow decides
 		return false, ""
 	}
 	server, answer := j.c.Header.Recorded, op.Step.Expect
@@ -137,7 +153,8 @@ func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (unknow
 	}
 	redis := op.Step.Original()
 	name := panel.MissingCommand(answer, redis)
-	if name == "" && j.cfg.Reference == refkind.OtherBuild && step.Oracle.NoCommand && verb.Has[*verb.Command](op) {
+	otherBuildLacks := j.cfg.Reference == refkind.OtherBuild && step.Oracle != nil && step.Oracle.NoCommand
+	if name == "" && otherBuildLacks && verb.Has[*verb.Command](op) {
 		name = verb.Describe(j.c.Case, op.Step)
 	}
 	if name == "" || j.cfg.Reference == refkind.OtherBuild && !slices.Equal(step.Target.Lines, answer) {
@@ -169,7 +186,8 @@ func (o *outOfStep) note(op *verb.Reading, step *verdict.Step, id oracle.Identit
 			*o = outOfStep(op.Step.Line)
 		}
 	case *verb.ClientSend, *verb.ClientAnswer:
-		if *o != 0 && !step.Faulty() && (differs(step.Oracle) || differs(step.Target)) {
+		findsClosed := !step.Faulty() && (differs(step.Oracle) || differs(step.Target))
+		if *o != 0 && findsClosed {
 			step.Oracle.Lacks = fmt.Sprintf("the command at line %d, which %s does not send", *o, id.Short())
 		}
 	}

@@ -17,7 +17,9 @@ import (
 // held back for a bug that this reference does not have.
 func (j *Judge) setWantOfRow(op *verb.Reading, step *verdict.Step) {
 	switch row, isRow := op.Op.(*verb.Row); {
-	case !isRow || j.cfg.Reference == refkind.OtherBuild || step.Oracle == nil || step.Oracle.Fault != nil:
+	case !isRow:
+	case j.cfg.Reference == refkind.OtherBuild: // its answers are all that counts
+	case step.Oracle == nil || step.Oracle.Fault != nil: // there is no live answer
 	case row.Has(matrix.Specified):
 		step.Oracle, step.Want = nil, op.Step.Expect
 	case op.Step.Added:
@@ -36,16 +38,25 @@ func (j *Judge) setWantOfRow(op *verb.Reading, step *verdict.Step) {
 	}
 }
 
+// referenceLacksRow reports whether a row is not judged, because the reference does not know its command.
+func (j *Judge) referenceLacksRow(step *verdict.Step) bool {
+	if step.Target == nil || step.Faulty() || !matrix.Missing(step.Want) {
+		return false
+	}
+	return j.cfg.Reference != refkind.OtherBuild || slices.Equal(step.Want, step.Target.Lines) // between two builds, a new command is a change
+}
+
 // judgeRow is [Judge.Step] for a row of a sheet: it judges the answers to the row's calls.
 func (j *Judge) judgeRow(row *verb.Row, step *verdict.Step) {
-	if step.Target != nil && !step.Faulty() && matrix.Missing(step.Want) && (j.cfg.Reference != refkind.OtherBuild || slices.Equal(step.Want, step.Target.Lines)) {
+	if j.referenceLacksRow(step) {
 		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
 		return
 	}
 	j.Check(step)
 	switch {
-	case step.Verdict == verdict.Fail && !step.Faulty() && j.cfg.Causes != nil && !j.cfg.FailFast:
-		j.over = false
+	case step.Verdict == verdict.Fail && !step.Faulty():
+		wantsAllRows := j.cfg.Causes != nil && !j.cfg.FailFast
+		j.over = j.over && !wantsAllRows
 	case step.Verdict != verdict.Pass:
 	case matrix.AllHeld(step.Want):
 		step.Outcome = outcome.Held

@@ -44,7 +44,8 @@ func (j *Judge) judgeUnbuilt(step *verdict.Step, seen Observed) bool {
 // case.
 func (j *Judge) judgeImpossible(step *verdict.Step, seen Observed) {
 	t := step.Target
-	if j.cfg.Plan == nil || t == nil || seen.Impossible == "" || j.res.Verdict != verdict.Pass {
+	isImpossible := t != nil && seen.Impossible != ""
+	if !isImpossible || j.cfg.Plan == nil || j.res.Verdict != verdict.Pass {
 		j.Check(step)
 		return
 	}
@@ -55,11 +56,17 @@ func (j *Judge) judgeImpossible(step *verdict.Step, seen Observed) {
 }
 
 // judgeSetup ends the case if the target answered a set-up step differently: what follows would not test what the case is about.
-// The step keeps its causes. A crash or a hang remains a failure.
+// The step keeps its causes.
 func (j *Judge) judgeSetup(st *verb.Reading, step *verdict.Step, seen Observed) {
 	t := step.Target
-	if j.cfg.Plan == nil || !j.cfg.Plan.Of(st).Setup || t == nil || fatal(step) || j.cfg.Reference == refkind.OtherBuild && step.Faulty() ||
-		slices.Equal(t.Lines, step.Want) || step.Verdict != verdict.Fail && step.Verdict != verdict.Known {
+	switch {
+	case j.cfg.Plan == nil || !j.cfg.Plan.Of(st).Setup:
+		return
+	case t == nil || slices.Equal(t.Lines, step.Want) || !step.Differs():
+		return
+	case fatal(step): // a crash or a hang remains a failure
+		return
+	case j.cfg.Reference == refkind.OtherBuild && step.Faulty(): // between two builds, so does any other fault
 		return
 	}
 	j.res.EndedEarly = ""
@@ -78,18 +85,29 @@ func (j *Judge) judgeSetup(st *verb.Reading, step *verdict.Step, seen Observed) 
 // endsForRefusal ends the case at a step that has waited in vain for the effect of a refused command, and reports whether it did.
 // The refusal is the difference, and has been accepted. This step and the rest are not compared.
 func (j *Judge) endsForRefusal(st *verb.Reading, step *verdict.Step, seen Observed) bool {
-	if seen.Needs == 0 || j.res.Verdict != verdict.Known || step.Faulty() || judgeStep(step) != verdict.Fail || !waitedInVain(st, step.Target.Lines) {
+	followsRefusal := seen.Needs != 0 && j.res.Verdict == verdict.Known
+	if !followsRefusal || step.Faulty() {
+		return false
+	}
+	if judgeStep(step) != verdict.Fail || !waitedInVain(st, step.Target.Lines) {
 		return false
 	}
 	j.end(step, fmt.Sprintf("it waits for an effect of line %d, which the target has refused", seen.Needs))
 	return true
 }
 
+// goesOnAfterAccepted reports whether a planned case would go on after a step whose difference is accepted.
+func (j *Judge) goesOnAfterAccepted(step *verdict.Step) bool {
+	return j.cfg.Plan != nil && !j.over && step.Verdict == verdict.Known
+}
+
 // judgeSilence ends a case after a command that got no reply, if the baseline lists that difference. Every later command on that connection would
 // wait as long, or receive the reply to the command before it.
 func (j *Judge) judgeSilence(st *verb.Reading, step *verdict.Step) {
-	if verb.Has[*verb.Command](st) && j.cfg.Plan != nil && !j.over && step.Verdict == verdict.Known &&
-		verb.Is(step.Target.Lines, verb.Nothing) && !slices.Equal(step.Want, step.Target.Lines) {
+	if !j.goesOnAfterAccepted(step) || !verb.Has[*verb.Command](st) {
+		return
+	}
+	if verb.Is(step.Target.Lines, verb.Nothing) && !slices.Equal(step.Want, step.Target.Lines) {
 		j.end(step, "the target did not reply, so its later replies would be out of step")
 	}
 }
@@ -97,7 +115,7 @@ func (j *Judge) judgeSilence(st *verb.Reading, step *verdict.Step) {
 // judgeDelay ends a case after a wait or hold with an accepted difference, if a timer of the server is running. Such a step does not take the time
 // that the case has planned for, and the machine's load would decide whether the next steps come before or after the timer's end.
 func (j *Judge) judgeDelay(st *verb.Reading, step *verdict.Step) {
-	if j.cfg.Plan == nil || j.over || step.Verdict != verdict.Known || step.Faulty() {
+	if !j.goesOnAfterAccepted(step) || step.Faulty() {
 		return
 	}
 	offSchedule := verb.Has[*verb.Wait](st) || waitedInVain(st, step.Target.Lines)

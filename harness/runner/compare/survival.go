@@ -42,7 +42,10 @@ var withholding = lazyre.New(`(?i)\b(B[LRZ](M?POP\w*|MOVE)|BLOCK|WAIT(AOF)?|PAUS
 // mayBlock reports whether a command may rightly go unanswered, after the steps up to it.
 func (j *Judge) mayBlock(op *verb.Reading) bool {
 	return verb.Is(op.Step.Expect, verb.Nothing) || slices.ContainsFunc(j.c.Steps, func(st *verb.Reading) bool {
-		return st.Step.Line <= op.Step.Line && (withholding.MatchString(st.Step.Text()) || verb.Has[*verb.Pause](st) || verb.Has[*verb.Send](st))
+		if st.Step.Line > op.Step.Line {
+			return false
+		}
+		return withholding.MatchString(st.Step.Text()) || verb.Has[*verb.Pause](st) || verb.Has[*verb.Send](st)
 	})
 }
 

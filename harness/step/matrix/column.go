@@ -108,7 +108,11 @@ func (c *Column) takes(r *Row, index int) bool {
 	call := r.Calls[index]
 	keys := CountKeys(call)
 	switch {
-	case c.has(onlyPlain) && index > 0, c.has(onlyOptions) && index >= r.Options, r.Has(Kills) && !c.has(beside):
+	case c.has(onlyPlain) && index > 0: // the first call is the plain one
+		return false
+	case c.has(onlyOptions) && index >= r.Options: // the calls with options come first
+		return false
+	case r.Has(Kills) && !c.has(beside): // there is no client to kill
 		return false
 	case c.has(paused) && strings.HasPrefix(call[0], "WAIT"): // it waits for a moment in any case
 		return false

@@ -44,7 +44,10 @@ func better(a, b Example) Example {
 			return length
 		}
 	}
-	if a == b || cost(a) < cost(b) || cost(a) == cost(b) && fmt.Sprint(a) < fmt.Sprint(b) {
+	if a == b || cost(a) < cost(b) {
+		return a
+	}
+	if cost(a) == cost(b) && fmt.Sprint(a) < fmt.Sprint(b) { // any fixed order decides a tie
 		return a
 	}
 	return b
