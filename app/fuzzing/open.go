@@ -43,7 +43,7 @@ func open(ctx context.Context, c selected, f Fuzzer) (_ context.Context, _ *open
 	if c.combined != nil {
 		r.openSides = c.combined.openSides
 	}
-	if f.InProcess != nil && f.InProcess() {
+	if f.InProcess {
 		r.setup, err = inProcess(ctx, c.Rules)
 		return ctx, r, err
 	}

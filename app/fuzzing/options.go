@@ -109,6 +109,8 @@ type Fuzzer struct {
 	// Features are the server features that the engine tests. The engine leaves out a feature that the target lacks, and that gap fails the campaign
 	// unless it is accepted.
 	Features feature.Set
+	// InProcess is set for an engine that tests the bundled node inside this process, and needs no server.
+	InProcess bool
 	// TargetOnly is set for an engine that needs no reference.
 	TargetOnly bool
 	// SelfChecking is set for an engine that can run with --oracle none. ComparesNothing is set if the engine also loses no check without a
@@ -120,8 +122,6 @@ type Fuzzer struct {
 
 	// Engine makes the engine once the sides are open. The functions below may be nil.
 	Engine func(ctx context.Context, env campaign.Env) (campaign.Engine, error)
-	// InProcess reports whether the engine tests the bundled node inside this process, and needs no server.
-	InProcess func() bool
 	// Unsuited returns why a campaign of several fuzzers ([RunInTurns]) must leave this engine out for a target, or nil.
 	Unsuited func(env campaign.Env) error
 	// Adjust is called after Engine, and may change the campaign's options.

@@ -71,7 +71,7 @@ func parseRecord(text []byte, dir string) (Record, error) {
 	if line.ReplayCmd == "" {
 		return Record{}, errNoCommand
 	}
-	r := Record{Name: line.Case, Command: line.ReplayCmd, Seal: line.Seal, failed: line.Outcome != verdict.Pass && line.Outcome != verdict.Skip}
+	r := Record{Name: line.Case, Command: evidence.CurrentCommand(line.ReplayCmd, ""), Seal: line.Seal, failed: line.Outcome != verdict.Pass && line.Outcome != verdict.Skip}
 	if line.Path != "" {
 		r.Name, r.Finding, r.ref = path.Base(path.Dir(filepath.ToSlash(line.Path))), true, reproFile
 	}

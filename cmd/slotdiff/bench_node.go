@@ -41,10 +41,8 @@ slows both servers in a round.`,
 	f.IntSliceVar(&b.Pipelines, "pipeline", b.Pipelines, "pipeline depths to measure")
 	f.StringSliceVar(&b.Commands, "only", b.Commands, "commands to measure")
 	f.Lookup("only").DefValue = strings.Join(b.Commands, ", ") // with spaces, so that the help can wrap it
-	alias(f, "commands", "only")
 	f.IntVar(&b.Rounds, "rounds", b.Rounds, "number of rounds; the median is reported")
 	f.DurationVar(&b.Time, "round-time", b.Time, "how long each server is under load in a round")
-	alias(f, "time", "round-time")
 	f.IntVar(&b.Keys, "keys", b.Keys, "number of keys for the memory measurement; 0 skips it")
 	jsonFlag(f, &asJSON)
 	return cmd

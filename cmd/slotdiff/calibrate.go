@@ -10,7 +10,6 @@ import (
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/app/calibrate"
 	registry "github.com/slotdiff/slotdiff/app/calibrate/faults"
@@ -43,31 +42,17 @@ any were missed. Run it from the root of a checkout, with Go installed; Redis is
 
 A pattern is a fault's name, a glob, a contract row (B03), a scenario (E016) or an origin (real-bug, model-written).
 Without a pattern, everything is tried.`)
-	f := cmd.Flags()
-	f.BoolVar(&c.Exhaustive, "all", false, "run every case that a fault can affect instead of stopping at the first failure")
-
-	// These hidden flags are aliases of the subcommands.
-	for name, mode := range map[string]*bool{
-		"mutate": &c.mutate, "relay": &c.relay, "baseline": &c.baseline, "any": &c.anyServer, "hardened": &c.hardened,
-	} {
-		f.BoolVar(mode, name, false, "")
-		hide(f, name)
-	}
-	c.mutantFlags(f)
-	c.relayFlags(f)
-	hide(f, "record", "limit", "target")
-	for _, other := range []string{"all", "hardened", "relay", "mutate"} {
-		cmd.MarkFlagsMutuallyExclusive("baseline", "any", other)
-	}
+	cmd.Flags().BoolVar(&c.Exhaustive, "all", false, "run every case that a fault can affect instead of stopping at the first failure")
 
 	mutants, relay := &calibration{mutate: true}, &calibration{relay: true}
 	mutantsCmd := mutants.command("mutants [PATTERN...]", "Try mechanical changes to the node's source",
 		"slotdiff calibrate mutants node/cluster/state.go",
 		"Changes one boundary, constant, condition or statement of the bundled node at a time. A pattern is a file, a directory or a function.")
-	mutants.mutantFlags(mutantsCmd.Flags())
+	mutantsCmd.Flags().StringVar(&mutants.mutation.Record, "record", "artifacts/mutants.jsonl", "save results in `file` and resume from it")
+	mutantsCmd.Flags().IntVar(&mutants.mutation.Limit, "limit", -1, "run at most `n` cases per mutant; 0 only replays tapes, -1 is no limit")
 	relayCmd := relay.command("relay [PATTERN...]", "Alter any server's replies and packets in transit",
 		`slotdiff calibrate relay --target "cmd:./my-server"`, "")
-	relay.relayFlags(relayCmd.Flags())
+	relayCmd.Flags().StringVar(&relay.target, "target", gate.DefaultTarget, "the server behind the relay")
 	cmd.AddCommand(mutantsCmd, relayCmd, calibrateFuzzCommand(),
 		(&calibration{baseline: true}).command("baseline [PATTERN...]", "Count the faults that a generated baseline hides",
 			"slotdiff calibrate baseline --shard 1/20", "Measures how many faults a generated baseline hides, and exits with 1 above 1%."),
@@ -102,22 +87,10 @@ func (c *calibration) command(use, short, example, long string) *cobra.Command {
 	return cmd
 }
 
-func (c *calibration) mutantFlags(f *pflag.FlagSet) {
-	f.StringVar(&c.mutation.Record, "record", "artifacts/mutants.jsonl", "save results in `file` and resume from it")
-	f.IntVar(&c.mutation.Limit, "limit", -1, "run at most `n` cases per mutant; 0 only replays tapes, -1 is no limit")
-}
-
-func (c *calibration) relayFlags(f *pflag.FlagSet) {
-	f.StringVar(&c.target, "target", gate.DefaultTarget, "the server behind the relay")
-}
-
 func (c *calibration) run(ctx context.Context, patterns []string) error {
 	shard, err := selection.ParseShard(c.shard)
 	if err != nil {
 		return err
-	}
-	if !c.relay && c.target != "" && c.target != gate.DefaultTarget {
-		return errors.New("--target is only for calibrate relay; the other faults are injected into the bundled node")
 	}
 	var faults []registry.Fault
 	if !c.mutate {

@@ -14,7 +14,7 @@ import (
 )
 
 func coverageCommand() *cobra.Command {
-	var asJSON, verbose, check, commands bool
+	var asJSON, verbose, check bool
 	var calibrations []string
 	cmd := &cobra.Command{
 		Use:   "coverage",
@@ -33,9 +33,6 @@ code the cases really run.`,
 		Example: "slotdiff coverage --format json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if commands {
-				return writeCommands(cmd.OutOrStdout(), asJSON)
-			}
 			list, err := selection.Cases(nil)
 			if err != nil {
 				return err
@@ -69,8 +66,6 @@ code the cases really run.`,
 	}
 	cmd.AddCommand(coverageRedisCommand(), coverageCommandsCommand())
 	f := cmd.Flags()
-	f.BoolVar(&commands, "commands", false, "")
-	hide(f, "commands") // an alias of coverage commands
 	jsonFlag(f, &asJSON)
 	f.BoolVarP(&verbose, "verbose", "v", false, "list the cases for each line")
 	f.BoolVar(&check, "check", false, "exit with 1 if anything is not covered")

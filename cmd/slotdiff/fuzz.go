@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -28,7 +29,7 @@ See docs/reference/fuzzing.md.`,
   slotdiff fuzz --oracle none --target "cmd:./my-server" --seed random`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if otherFlag(cmd) == "" {
+			if !hasOwnFlag(cmd) {
 				return cmd.Help()
 			}
 			return fuzzing.RunInTurns(cmd.Context(), campaignOf(cmd, opt), fuzzing.Turns{
@@ -71,4 +72,10 @@ func runTurn(ctx context.Context, from *cobra.Command, engine string, o fuzzing.
 	cmd.opt = o
 	cmd.SetContext(ctx)
 	return cmd.run()
+}
+
+// hasOwnFlag reports whether the user has given a flag that the command does not inherit.
+func hasOwnFlag(cmd *cobra.Command) (given bool) {
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { given = given || f.Changed })
+	return given
 }

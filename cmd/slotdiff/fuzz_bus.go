@@ -39,22 +39,16 @@ restart from its own state. To leave some of them out, add a "hold" line to the 
 	})
 }
 
-// packetsCommand returns the command of a fuzzer that sends bus packets: fuzz bus or fuzz garbage. The original use.Engine is called only for a
-// campaign that runs in process, without servers.
+// packetsCommand returns the command of a fuzzer that sends bus packets: fuzz bus or fuzz garbage.
 func packetsCommand(use campaignUse) *fuzzer {
 	lanes, generatedOnly := 0, false
 	use.flags = func(f *pflag.FlagSet) {
 		f.IntVar(&lanes, "parallel", bus.DefaultLanes, "servers of each side to fuzz in parallel")
-		alias(f, "lanes", "parallel")
 		f.BoolVar(&generatedOnly, "generated-only", false, "leave out the built-in packets and cases that break Redis")
 	}
-	inProcess := use.Engine
 	var notes []string
 	use.LeftOut = func() []string { return notes }
 	use.Engine = func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
-		if env.Target == nil {
-			return inProcess(ctx, env)
-		}
 		open := bus.Open
 		if use.TargetOnly {
 			open = bus.OpenGarbage

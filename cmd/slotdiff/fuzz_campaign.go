@@ -45,7 +45,7 @@ See docs/reference/fuzzing.md.`
 func campaignFlags(cmd *cobra.Command, o *fuzzing.Options, use campaignUse) {
 	fl := cmd.Flags()
 	o.Servers.Oracle, o.Servers.Target, o.Workers = string(oracle.SpecRecorded), gate.DefaultTarget, 1
-	if use.InProcess == nil || use.TargetOnly {
+	if !use.InProcess {
 		campaignServerFlags(fl, o, use)
 	}
 	baselineFlag(fl, &o.Rules)
@@ -61,9 +61,6 @@ func campaignFlags(cmd *cobra.Command, o *fuzzing.Options, use campaignUse) {
 	fl.StringVar(&o.Output.Format, "format", "text", "output format: text or json")
 	fl.BoolVarP(&o.Output.Verbose, "verbose", "v", false, "show every finding, all counts and the coverage")
 	fl.StringVar(&o.Output.Dir, "out", campaign.DefaultDir, "`folder` for campaigns")
-	alias(fl, "duration", "max-time")
-	alias(fl, "until-finding", "fail-fast")
-	alias(fl, "reduce-budget", "max-reduce-time")
 	if use.parallel != "" {
 		fl.IntVar(&o.Parallel, "parallel", 0, use.parallel)
 	}
@@ -94,8 +91,11 @@ func campaignServerFlags(fl *pflag.FlagSet, o *fuzzing.Options, use campaignUse)
 	}
 	fl.StringVar(&o.Servers.Target, "target", gate.DefaultTarget, "the server under test, such as cmd:./my-server")
 	featureFlags(fl, &o.Rules)
-	fl.StringVar(&o.Corpus, "corpus", "", "`folder` of seed cases to use in addition to the suite")
-	fl.IntVar(&o.Workers, "workers", 6, "findings to confirm and reduce in parallel") // workers mostly wait
+	o.Workers = 6 // workers mostly wait
+	if !use.ownInputs {
+		fl.StringVar(&o.Corpus, "corpus", "", "`folder` of seed cases to use in addition to the suite")
+		fl.IntVar(&o.Workers, "workers", o.Workers, "findings to confirm and reduce in parallel")
+	}
 }
 
 // garbageFlags adds --oracle and --new, with which fuzz garbage checks whether another build has the target's failures too.

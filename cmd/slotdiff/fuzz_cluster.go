@@ -58,7 +58,7 @@ With --upgrade-from, each episode is a rolling upgrade to the target.`,
 See docs/reference/cluster.md.`,
 		example: `slotdiff fuzz cluster --target "cmd:./my-server" --max-time 10m --seed random
   slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
-		flags: c.flags,
+		flags: c.flags, ownInputs: true,
 		Fuzzer: fuzzing.Fuzzer{
 			Name: "cluster", SelfChecking: true,
 			Prepare: c.prepare, Release: c.release, Engine: c.newEngine, Adjust: c.adjust,
@@ -84,7 +84,6 @@ func (c *clusterFuzz) flags(fl *pflag.FlagSet) {
 	fl.StringVar(&c.replay, "replay", "", "run only the schedule in this `file`")
 	fl.Lookup("max-time").Usage = "stop after this time (2m if --execs is not given either)"
 	fl.IntVar(&c.opts.Workers, "parallel", 0, "episodes to run at once (default: depends on the CPU count and the cluster size)")
-	hide(fl, "corpus", "workers") // --workers is the former name of --parallel here
 	reduceFor(fl, clusterReduceBudget)
 }
 
@@ -109,13 +108,8 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 		return fmt.Errorf("--parallel %d: want at least 1, or 0 to choose automatically", c.opts.Workers)
 	case p.Rollback && c.upgradeFrom == "":
 		return errors.New("--rollback needs --upgrade-from")
-	case fl.Changed("corpus"):
-		return errors.New("--corpus does not apply to clusters")
 	case !fl.Changed("replicas"):
 		p.Replicas = -1
-	}
-	if fl.Changed("workers") {
-		c.opts.Workers = c.cmd.opt.Workers
 	}
 	if err := c.opts.SetFaults(c.faults); err != nil {
 		return fmt.Errorf("--faults: %w", err)

@@ -27,7 +27,7 @@ func TestFuzzerKeepsItsDefaultDuration(t *testing.T) {
 	e := &timedEngine{}
 	cmd := campaignCommand(campaignUse{
 		Fuzzer: fuzzing.Fuzzer{
-			Name: e.Name(), InProcess: func() bool { return true },
+			Name: e.Name(), InProcess: true,
 			Engine: func(context.Context, campaign.Env) (campaign.Engine, error) { return e, nil },
 			Adjust: func(_ campaign.Env, opts *campaign.Options) { opts.Duration = 2 * time.Hour },
 		},

@@ -2,10 +2,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"slices"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/app/fuzzing"
@@ -17,43 +16,21 @@ import (
 const leakPackets = 1_000_000
 
 func fuzzGarbageCommand() *fuzzer {
-	var cmd *fuzzer
-	use := campaignUse{
+	cmd := packetsCommand(campaignUse{
 		short: "Send mutated packets to one server, without a reference",
 		long: `Sends mutated cluster-bus packets to the target alone, and compares nothing. The target
 must survive, keep answering and restart from its own state. It needs only a bus port and
 an answer to PING, and is restarted as often as necessary. With --new and --oracle, each
 failure is tried on that build too, and only new ones count.
 
-Without --target, it tests the bundled node. With --execs and no other flag but --seed, it runs
-slotdiff fuzz leaks instead, because scripts for earlier releases count packets with that flag.`,
+Without --target, it tests the bundled node.`,
 		example: `slotdiff fuzz garbage --target "cmd:./my-server" --max-time 10m --seed random`,
 		Fuzzer: fuzzing.Fuzzer{
 			Name:       "garbage",
 			TargetOnly: true,
 		},
-	}
-	// For the sake of older scripts, this command runs fuzz leaks instead if it gets --socket, or --execs with no other flag than --seed.
-	engine := &leaks.Engine{}
-	use.InProcess = func() bool {
-		return engine.Socket || cmd.Flags().Changed("execs") && otherFlag(cmd.Command, "seed", "execs") == ""
-	}
-	use.Adjust = func(_ campaign.Env, opts *campaign.Options) {
-		if use.InProcess() {
-			opts.Execs = 1
-		}
-	}
-	use.Engine = func(context.Context, campaign.Env) (campaign.Engine, error) {
-		if other := otherFlag(cmd.Command, "seed", "execs", "socket", "shard", "resume", "format", "out"); other != "" {
-			return nil, fmt.Errorf("fuzz garbage: --socket belongs to fuzz leaks, which does not take --%s; remove one of them", other)
-		}
-		fmt.Fprintln(cmd.ErrOrStderr(), "running slotdiff fuzz leaks; add --target or --max-time to count episodes of fuzz garbage instead")
-		return leakCheck(cmd, engine)
-	}
-	cmd = packetsCommand(use)
+	})
 	cmd.MarkFlagsRequiredTogether("new", "oracle")
-	cmd.Flags().BoolVar(&engine.Socket, "socket", false, "")
-	hide(cmd.Flags(), "socket")
 	return cmd
 }
 
@@ -73,7 +50,7 @@ the first tenth of the run.`,
 		},
 		Fuzzer: fuzzing.Fuzzer{
 			Name:      "leaks",
-			InProcess: func() bool { return true },
+			InProcess: true,
 			Adjust:    func(_ campaign.Env, opts *campaign.Options) { opts.Execs = 1 },
 			Engine:    func(context.Context, campaign.Env) (campaign.Engine, error) { return leakCheck(cmd, engine) },
 		},
@@ -88,18 +65,8 @@ func leakCheck(cmd *fuzzer, engine *leaks.Engine) (campaign.Engine, error) {
 		engine.Packets = cmd.opt.Execs
 	}
 	if engine.Packets == 0 {
-		return nil, fmt.Errorf("fuzz %s: --execs 0: nothing would be sent", cmd.Name())
+		return nil, errors.New("fuzz leaks: --execs 0: nothing would be sent")
 	}
 	engine.Progress = cmd.ErrOrStderr()
 	return engine, nil
-}
-
-// otherFlag returns the name of a flag that was given and is not among names, or "".
-func otherFlag(cmd *cobra.Command, names ...string) (other string) {
-	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Changed && !slices.Contains(names, f.Name) {
-			other = f.Name
-		}
-	})
-	return other
 }

@@ -41,12 +41,11 @@ the violation. No baseline accepts a panic.`,
 			fl.IntVar(&f.Nodes, "nodes", schedule.DefaultNodes, "nodes per cluster")
 			fl.StringVar(&f.replay, "replay", "", "run only the schedule in this `file`")
 			fl.StringVar(&f.fault, "fault", "", "inject the fault with this `name` into the simulated node; see docs/generated/simulator-faults.md")
-			alias(fl, "plant", "fault")
 			fl.StringVar(&f.trace, "trace", "", "with --replay: write every step to this `file`")
 		},
 		Fuzzer: fuzzing.Fuzzer{
 			Name:      "schedule",
-			InProcess: func() bool { return true },
+			InProcess: true,
 			Engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
 				if env.Bugs.IsStored() { // otherwise a schedule depends only on its seed
 					f.Avoid = env.Bugs.Avoidance(f.Name())

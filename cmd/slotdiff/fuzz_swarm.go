@@ -41,12 +41,11 @@ See docs/reference/swarm.md.`,
 		example: `slotdiff fuzz swarm --oracle none --target cmd:./my-server --seed random
 slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 		parallel:     "episodes to run at once (default: by the processors)",
-		favorsChange: true,
+		favorsChange: true, ownInputs: true,
 		flags: func(fl *pflag.FlagSet) {
 			fl.StringVar(&file, "replay", "", "run only the trace in this `file`")
 			additionsFlag(fl, &rules)
 			fl.Lookup("max-time").Usage = "stop after this time (1m if --execs is not given either)"
-			hide(fl, "corpus", "workers")
 			reduceFor(fl, fuzzing.SwarmReduceBudget)
 		},
 		Fuzzer: fuzzing.Fuzzer{

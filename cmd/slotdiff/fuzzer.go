@@ -12,7 +12,7 @@ import (
 )
 
 // campaignUse describes one engine to [campaignCommand], which makes `slotdiff fuzz NAME` from it, with the flags that all campaigns share. An engine
-// with InProcess gets no flags for servers, unless TargetOnly is set too.
+// with InProcess gets no flags for servers.
 type campaignUse struct {
 	fuzzing.Fuzzer
 	short, long, example string
@@ -24,6 +24,8 @@ type campaignUse struct {
 	parallel string
 	// favorsChange is set for an engine that favors what has changed in the target's source. It adds the flags --base and --clock.
 	favorsChange bool
+	// ownInputs is set for an engine whose inputs are no cases, and which triages them itself. It has no flags --corpus and --workers.
+	ownInputs bool
 }
 
 // fuzzer is the cobra command of one engine. Other commands run it too: slotdiff fuzz gives it a share of its time, and replay, reduce and run use it
@@ -45,7 +47,7 @@ func campaignCommand(use campaignUse) *fuzzer {
 	f.Command = &cobra.Command{
 		Use: use.Name, Short: use.short, Long: use.long + cmp.Or(use.help, campaignHelp), Example: use.example, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if use.InProcess != nil && use.InProcess() {
+			if use.InProcess {
 				if err := bundled.HandOver(cmd.Context()); err != nil {
 					return err
 				}

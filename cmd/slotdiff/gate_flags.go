@@ -41,8 +41,6 @@ func retryFlags(f *pflag.FlagSet, g *gate.Options) {
 	f.IntVar(&g.Retries, "retries", gate.DefaultRetries,
 		"retry a failed case up to `N` times, or with --new until the result is clear; a failure that does not reproduce is flaky. 0 disables retries")
 	f.BoolVar(&g.FailFlaky, "fail-flaky", false, "count flaky cases as not passed in the exit code")
-	alias(f, "again", "retries")
-	alias(f, "fail-unsteady", "fail-flaky")
 }
 
 func featureFlags(f *pflag.FlagSet, g *gate.Options) {

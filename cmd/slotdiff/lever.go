@@ -77,7 +77,6 @@ does not pay off, or off although it would.`,
 	f.IntVar(&decisions, "decisions", 10_000_000, "number of random routing decisions to compare")
 	f.IntVar(&rounds, "rounds", 300, "timing rounds for each kind of command")
 	f.DurationVar(&span, "profile-time", time.Minute, "how long to profile the two nodes")
-	alias(f, "profile", "profile-time")
 	seedFlag(f, &seed)
 	f.StringVar(&out, "out", out, "`directory` for the four files")
 	return cmd

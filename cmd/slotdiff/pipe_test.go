@@ -29,7 +29,7 @@ func TestClosedPipeEndsACommandQuietly(t *testing.T) {
 	}
 	defer writer.Close()
 	reader.Close()
-	for _, args := range []string{"list", "list --json", "--help", "run --help", "coverage", "run redirect/moved_after_claim --oracle recorded"} {
+	for _, args := range []string{"list", "list --format json", "--help", "run --help", "coverage", "run redirect/moved_after_claim --oracle recorded"} {
 		if got := stderrWith(t, writer, args); got != "" {
 			t.Errorf("slotdiff %s prints %q, want nothing", args, got)
 		}

@@ -88,7 +88,6 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 	cmd.Flags().BoolVar(&job.Mask, "mask", false, "write <number> or <any> in place of what varies")
 	cmd.Flags().BoolVar(&job.DryRun, "dry-run", false, "print the diff without changing any file")
 	cmd.Flags().StringVar(&answers, "answers", "", "save another server's answers in this `directory` and leave the cases unchanged")
-	alias(cmd.Flags(), "witness", "answers")
 	return cmd
 }
 

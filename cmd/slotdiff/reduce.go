@@ -76,7 +76,6 @@ needs no reference.`,
 	f.DurationVar(&budget, "max-time", reduce.DefaultBudget, "stop after this time")
 	featureFlags(f, &opt.Rules)
 	newFlag(f, &opt.Rules)
-	alias(f, "budget", "max-time")
 	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case, which must not exist)")
 	return clockFlag(tlsFlag(allowNet(completeFlags(cmd))))
 }

@@ -26,7 +26,7 @@ import (
 // select cases or write files. --allow-net is left out because only the user may grant it.
 var repeatedFlags = []string{
 	"target", "oracle", "new", "base", "allow-additions", "baseline", "mode", "seed", "tls", "topology-hook", "without", "slowdown",
-	"mixes", "pace", "lag", "parallel", "retries", "again", "fail-flaky", "fail-unsteady",
+	"mixes", "pace", "lag", "parallel", "retries", "fail-flaky",
 }
 
 // adoptFailed finds the earlier run for --failed, and sets those of its flags that the user has not given.
@@ -58,7 +58,7 @@ func adoptFailed(cmd *cobra.Command, args []string, opt *running.Options) (_ *ru
 	if f.Named && !flags.Changed("out") {
 		opt.Output.Dir = filepath.Join(f.Dir, "..")
 	}
-	if !flags.Changed("retries") && !flags.Changed("again") && !opt.Rules.New && !opt.Rules.FailFlaky {
+	if !flags.Changed("retries") && !opt.Rules.New && !opt.Rules.FailFlaky {
 		opt.Rules.Retries = 0 // this run is the retry
 	}
 	reporting.Lines(cmd.ErrOrStderr())("as in " + f.Dir + ": " + cmp.Or(shellquote.Join(f.Adopted...), "no further flags"))
@@ -103,7 +103,7 @@ func flagsOfRun(dir string) (flags []replay.Flag, sealed string, err error) {
 	if err := json.Unmarshal(text, &env); err != nil {
 		return nil, "", fmt.Errorf("%s: %w", file, err)
 	}
-	cmd, args, err := root().Find(env.Args)
+	cmd, args, err := root().Find(evidence.CurrentArgs(env.Args))
 	if err != nil || cmd.Name() != "run" {
 		return nil, "", fmt.Errorf("%s was not written by slotdiff run", dir)
 	}

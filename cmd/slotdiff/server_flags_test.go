@@ -32,7 +32,7 @@ func TestNoFlagThatNamesAServerIsIgnored(t *testing.T) {
 		"replay":         slices.Concat(saved, []string{"input", "--bisect a.trace", "--bisect alone.case"}),
 		"control":        {"ping.case"},
 		"record":         {"ping.case"},
-		"fuzz garbage":   {"--new --oracle bundled", "--execs 1", "--socket"},
+		"fuzz garbage":   {"--new --oracle bundled", "--execs 1"},
 		"fuzz bus":       {"", "--control"},
 		"calibrate fuzz": nil, // it needs a checkout, and passes the flag to the fuzzers
 	}

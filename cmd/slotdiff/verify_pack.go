@@ -51,6 +51,5 @@ and scenario ran in both modes. Needs a checkout and the go command, but not Red
 		},
 	}
 	cmd.Flags().BoolVar(&replay, "run-replays", replay, "run the replay commands, which compiles every test")
-	alias(cmd.Flags(), "replay", "run-replays")
 	return cmd
 }

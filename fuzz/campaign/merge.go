@@ -145,6 +145,8 @@ func readPart(dir string) (p *part, err error) {
 	if err := readJSON(filepath.Join(dir, "summary.json"), p.Summary, &p.SchemaVersion); err != nil {
 		return nil, err
 	}
+	p.Command = evidence.CurrentCommand(p.Command, p.Engine)
+	updateReplays(p.Findings, p.Engine)
 	if p.log, err = readLog(dir); err != nil {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}

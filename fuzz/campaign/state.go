@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
@@ -162,7 +163,15 @@ func readState(path string) (dir string, s *State, err error) {
 	if err := readJSON(filepath.Join(dir, stateFile), s, &s.SchemaVersion); err != nil {
 		return "", nil, fmt.Errorf("resume: %w", err)
 	}
+	updateReplays(s.Groups, s.Engine)
 	return dir, s, nil
+}
+
+// updateReplays gives the replay commands of stored findings today's flags.
+func updateReplays(findings []*triage.Finding, engine string) {
+	for _, g := range findings {
+		g.Replay = evidence.CurrentCommand(g.Replay, engine)
+	}
 }
 
 // readJSON reads a state or a summary into v, whose field version must then be stateVersion.

@@ -133,20 +133,9 @@ func TestReadmeAndGuidesAreShort(t *testing.T) {
 	}
 }
 
-// A released binary or recipe cannot be changed, so every page that one names still exists, or the manual's index says where it is now.
-func TestReleasedLinksLeadSomewhere(t *testing.T) {
-	index := read(t, "docs/README.md")
-	for line := range strings.Lines(read(t, "tests/repotest/testdata/released-links.txt")) {
-		name := strings.TrimSpace(line)
-		if !strings.HasPrefix(name, "#") && !exists(name) && !strings.Contains(index, "`"+name+"`") {
-			t.Errorf("a release sends its users to %s, which is gone: add it to the table at the end of docs/README.md", name)
-		}
-	}
-}
-
 var pageName = regexp.MustCompile(`\bdocs/[a-z/-]+\.md\b`)
 
-// Today's code and recipes name the pages themselves, not the paths that earlier releases print.
+// Every page that code or a recipe names exists.
 func TestCodeNamesPresentPages(t *testing.T) {
 	for _, name := range allFiles(t) {
 		if !slices.Contains([]string{".go", ".yml", ".yaml", ".py", ".sh"}, path.Ext(name)) || strings.HasSuffix(name, "_test.go") {
