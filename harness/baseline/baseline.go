@@ -191,11 +191,6 @@ func (b *Baseline) Account(sum *evidence.Summary) {
 		for _, d := range c.Differences {
 			b.AcceptHit(hitOf(c, d))
 		}
-		if len(c.Differences) == 0 { // a stored summary may have only the keys
-			for _, key := range c.Causes {
-				b.Accept(key, c.Case)
-			}
-		}
 		b.Ran(c.Case, c.Verdict == verdict.Pass || c.Verdict == verdict.Known && c.EndedEarly == "")
 	}
 }

@@ -132,7 +132,7 @@ func TestCrashIsOnlyOfferedAsSkip(t *testing.T) {
 func TestStaleEntriesNeedAFullRun(t *testing.T) {
 	b := load(t, false, file(t, "ok | "+wrongSlot+" | used\nok | "+wrongType+" | fixed\n"))
 	b.Account(&evidence.Summary{Cases: []evidence.CaseEntry{
-		{Case: "x/a", Mode: verdict.Strict, Verdict: verdict.Known, Causes: []string{wrongSlot}},
+		{Case: "x/a", Mode: verdict.Strict, Verdict: verdict.Known, Differences: []evidence.Difference{{Cause: wrongSlot}}},
 	}})
 	if part, full := b.StaleCount(false), b.StaleCount(true); part != 0 || full != 1 || !strings.Contains(b.Notes(true)[1], ":2: "+wrongType) {
 		t.Errorf("%d stale after some cases, %d after all: %q", part, full, b.Notes(true))

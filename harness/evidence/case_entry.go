@@ -26,7 +26,7 @@ type CaseEntry struct {
 	Profile  string          `json:"profile,omitempty"`
 	// Bug is the bug report for a fuzzer's finding. It is nil for any other case.
 	Bug *bugpage.Page `json:"bug,omitempty"`
-	// Outcomes counts what became of each step, of the final state and of its facts. A stored summary may lack it.
+	// Outcomes counts what became of each step, of the final state and of its facts.
 	Outcomes outcome.Counts `json:"outcomes,omitzero"`
 	// Ruling is the outcome by which the case counts as inherited or fixed, and is empty for any other case. Under --new, such a case has the verdict
 	// known.
@@ -91,8 +91,6 @@ type Difference struct {
 	Known  bool `json:"known,omitempty"`
 	New    bool `json:"new,omitempty"`
 	Varies bool `json:"varies,omitempty"`
-	// A stored summary may lack the remaining fields.
-
 	// Intended is set if the difference is accepted, and its entry is not still waiting for review.
 	Intended bool `json:"intended,omitempty"`
 	// Reordered is set if the answers differ only in an order that the command does not promise.

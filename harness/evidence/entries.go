@@ -124,13 +124,10 @@ func (s *Summary) hits() map[string][]Hit {
 			if e == nil {
 				continue
 			}
-			if d.Title == "" { // a stored summary may have only the key
-				d.Title, d.Line, d.Known = e.Title, e.Line, e.Known != ""
-			}
 			out[d.Cause] = append(out[d.Cause], Hit{Difference: d, Of: e, In: c})
 		}
 	}
-	for key, e := range causes {
+	for key, e := range causes { // no cause is dropped, even if its case does not list it
 		if i := slices.IndexFunc(s.Cases, func(c CaseEntry) bool { return c.Case == e.Case }); out[key] == nil && i >= 0 {
 			out[key] = []Hit{{Difference: Difference{Cause: key, Title: e.Title, Line: e.Line, Known: e.Known != ""}, Of: e, In: &s.Cases[i]}}
 		}
@@ -154,17 +151,12 @@ func (s *Summary) hits() map[string][]Hit {
 	return out
 }
 
-// shown returns the differences that count for a case. A stored summary may list only their keys.
-func (c *CaseEntry) shown() (out []Difference) {
-	if c.Ruling != "" && c.Differences != nil { // some may be forgiven
+// shown returns the differences that count for a case.
+func (c *CaseEntry) shown() []Difference {
+	if c.Ruling != "" { // some may be forgiven
 		return slices.DeleteFunc(slices.Clone(c.Differences), func(d Difference) bool { return !slices.Contains(c.Causes, d.Cause) })
-	} else if c.Differences != nil {
-		return c.Differences
 	}
-	for _, key := range c.Causes {
-		out = append(out, Difference{Cause: key})
-	}
-	return out
+	return c.Differences
 }
 
 // Cases lists the cases that show the entry.

@@ -115,10 +115,11 @@ func finished(t *testing.T, opts Options) (string, *Summary) {
 		sum.Unsteady = map[string]string{"redirect/pass": "fail: it was late"}
 		sum.Cases[0].Again = "1 of 2"
 		sum.Causes = []CauseEntry{{
-			Cause: "divergence GET: -MOVED, not bulk", Kind: "divergence", Title: "GET: -MOVED 1 x, not \"v\"", Count: 1,
+			Cause: "divergence GET: -MOVED, not bulk", Kind: "divergence", Severity: "routing", Title: "GET: -MOVED 1 x, not \"v\"", Count: 1,
 			Case: "redirect/fail", Line: 3, Reason: "cluster.redirect_reply_contract_violation", Known: "", ReplayCmd: "slotdiff replay redirect/fail",
 		}}
 		sum.Cases[0].Causes = []string{sum.Causes[0].Cause}
+		sum.Cases[0].Differences = []Difference{{Cause: sum.Causes[0].Cause, Title: sum.Causes[0].Title, Line: 3}}
 	})
 	return dir, s
 }

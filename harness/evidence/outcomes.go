@@ -18,7 +18,7 @@ func (s *Summary) outcomes() (sum outcome.Counts) {
 	return sum
 }
 
-// outcomes falls back on the verdict if a stored summary has no counts.
+// outcomes returns what a case adds to the exit code. A case without counts adds its verdict, so that it cannot pass unseen.
 func (c *CaseEntry) outcomes() outcome.Counts {
 	switch {
 	case c.Outcomes.Ends != nil:

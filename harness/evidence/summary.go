@@ -125,6 +125,8 @@ type CauseEntry struct {
 	Count int    `json:"count"` // the number of cases
 	Case  string `json:"case"`  // the first case that shows it
 	Line  int    `json:"line"`  // the step's line in that case; 0 for the check after the last step
+	// Absent is how many of the cases in Count the summary does not hold. Only [Summary.Upgrade] sets it.
+	Absent int `json:"-"`
 	// Reason is the reason_code of the first case.
 	Reason string `json:"reason_code,omitempty"`
 	// Known is the reason why the cause is accepted, or empty if it is not.
@@ -175,6 +177,7 @@ func ReadSummary(dir string) (*Summary, error) {
 		return nil, fmt.Errorf("run directory %s: summary.json has packet_id %q and schema version %d; this tool reads %s, version %d",
 			dir, s.PacketID, s.SchemaVersion, contract.Packet, SchemaVersion)
 	}
+	s.Upgrade()
 	return &s, nil
 }
 

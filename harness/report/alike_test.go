@@ -56,7 +56,7 @@ func TestCausesOfOneStep(t *testing.T) {
 	if got := printed(t, Text, Options{}, s); strings.Count(got, "\nCHANGED ") != 1 {
 		t.Errorf("want one block:\n%s", got)
 	}
-	page := regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(must(HTML(s))), "")
+	page := regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(must(HTML(upgraded(s)))), "")
 	contains(t, page, "routing GETexpected slot got wrong", "routing GETexpected port got wrong")
 }
 
@@ -73,6 +73,6 @@ func TestChangeInACommandAndTheSnapshot(t *testing.T) {
 		}},
 	}}
 	contains(t, string(must(Markdown(s))), "1 change,", "+ two words", "- `other members`")
-	contains(t, string(must(HTML(s))), "<li>as an effect, other members")
+	contains(t, string(must(HTML(upgraded(s)))), "<li>as an effect, other members")
 	contains(t, findings(s)[0].summary(), "more shards; also snapshot")
 }

@@ -44,10 +44,7 @@ func ofEntries(s *evidence.Summary, entries []evidence.Hits) (out []finding) {
 	change := s.BetweenReleases()
 	for _, hits := range entries {
 		h, e := hits[0], *hits[0].Of
-		e.Title, e.Line, e.Count = h.Title, h.Line, len(hits.Cases())
-		if s.Outcomes.Steps == nil { // such a summary may be a merge that counts cases which it does not hold
-			e.Count = max(e.Count, h.Of.Count)
-		}
+		e.Title, e.Line, e.Count = h.Title, h.Line, len(hits.Cases())+e.Absent
 		f := finding{
 			class: verdict.Fail, title: e.Title, count: e.Count, first: h.In, line: e.Line,
 			hits: hits, causes: hits.Keys(), change: change, severity: causekey.SeverityOf(e.Cause), written: e.WrittenTo,

@@ -27,7 +27,7 @@ func accepted(s *evidence.Summary) []finding {
 
 // written lists the findings that this run has added to a baseline.
 func written(s *evidence.Summary) []finding {
-	return ofEntries(s, s.Entries(func(h evidence.Hit) bool { return h.Of.WrittenTo != "" && (h.New || s.Outcomes.Steps == nil) }))
+	return ofEntries(s, s.Entries(func(h evidence.Hit) bool { return h.Of.WrittenTo != "" && h.New }))
 }
 
 // headline returns the finding in one line, such as "CHANGED (TARGET-CRASH) in 7 cases: signal 11 ...".

@@ -153,7 +153,7 @@ func (m *markdown) compared() string {
 	if m.Campaign != nil {
 		return prose(tested(m.Summary)) + "."
 	}
-	if m.Target == nil || steps == nil { // a stored run without counts
+	if m.Target == nil || steps == nil {
 		return prose(commandOnce(m.Meaning))
 	}
 	target, against := sides(m.Summary)

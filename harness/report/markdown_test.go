@@ -19,7 +19,7 @@ func TestMarkdownGolden(t *testing.T) {
 	s.NotRun = strings.Fields("a/a a/b a/c a/d a/e a/f a/g a/h a/i a/j a/k a/l")
 	s.Unsteady = map[string]string{"redirect/pass": "fail: it was late"}
 	s.Causes[0].Title = "odd `` text"
-	golden(t, "run.md", string(must(Markdown(s))))
+	golden(t, "run.md", string(must(Markdown(upgraded(s)))))
 }
 
 // GitHub rejects a summary of more than a megabyte, and then shows nothing.

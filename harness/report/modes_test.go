@@ -13,10 +13,11 @@ func TestFindingNamesTheFailingMode(t *testing.T) {
 	failed := evidence.CaseEntry{Case: "a/b", Mode: "hardened", Verdict: verdict.Fail, ReplayCmd: "replay --mode hardened", Causes: []string{cause}}
 	passed := evidence.CaseEntry{Case: "a/b", Mode: "strict", Verdict: verdict.Pass, ReplayCmd: "replay --mode strict"}
 	for _, cases := range [][]evidence.CaseEntry{{failed, passed}, {passed, failed}} {
-		got := findings(&evidence.Summary{
+		got := findings(upgraded(&evidence.Summary{
 			Cases:  cases,
 			Causes: []evidence.CauseEntry{{Cause: cause, Kind: "divergence", Count: 1, Case: failed.Case, ReplayCmd: failed.ReplayCmd}},
-		})
+		}))
+
 		if len(got) != 1 || got[0].first.Mode != "hardened" {
 			t.Errorf("findings %+v", got)
 		}

@@ -19,8 +19,8 @@ const (
 	factsForPeople  = "values in cluster states"
 )
 
-// counted returns the counts of the steps, the final states and their facts, each formatted by format. It returns nil for an old summary that lacks
-// these counts.
+// counted returns the counts of the steps, the final states and their facts, each formatted by format. It returns nil if no step was
+// counted.
 func counted(s *evidence.Summary, factsName string, format func(outcome.Tally) string) (out []fact) {
 	if s.Outcomes.Steps == nil {
 		return nil

@@ -56,9 +56,6 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 	byKey := map[string]*causeView{}
 	add := func(key string, e evidence.CauseEntry) *causeView {
 		c := &causeView{CauseEntry: e, Anchor: ids.add("cause", slug(key)), Mark: kindMarks[e.Kind], Title: visible(e.Title)}
-		if c.Severity == "" && len(s.Causes) > 0 { // a stored summary may lack it
-			c.Severity = causekey.SeverityOf(e.Cause).String()
-		}
 		if c.Mark != "" {
 			// In a title such as "target: crash at SPUBLISH: server crashed", the words before " at " only repeat c.Mark.
 			if _, at, ok := strings.Cut(c.Title, " at "); ok {

@@ -92,6 +92,12 @@ func sample() *evidence.Summary {
 	return s
 }
 
+// upgraded completes a sample, whose cases have only the keys of their differences.
+func upgraded(s *evidence.Summary) *evidence.Summary {
+	s.Upgrade()
+	return s
+}
+
 func printed(t *testing.T, f Format, opts Options, s *evidence.Summary) string {
 	t.Helper()
 	var b bytes.Buffer
@@ -104,7 +110,7 @@ func printed(t *testing.T, f Format, opts Options, s *evidence.Summary) string {
 		p.Running(c.Case, c.Mode)
 		p.Done(c)
 	}
-	if err := p.End(s, "artifacts/runs/"+s.RunID); err != nil {
+	if err := p.End(upgraded(s), "artifacts/runs/"+s.RunID); err != nil {
 		t.Fatal(err)
 	}
 	return b.String()
@@ -262,8 +268,9 @@ func TestBrokenOutput(t *testing.T) {
 
 func TestJSON(t *testing.T) {
 	var back evidence.Summary
-	setuptest.Decode(t, []byte(printed(t, JSON, Options{}, sample())), &back)
-	if d := cmp.Diff(sample(), &back); d != "" {
+	s := sample()
+	setuptest.Decode(t, []byte(printed(t, JSON, Options{}, s)), &back)
+	if d := cmp.Diff(s, &back); d != "" {
 		t.Errorf("the summary does not read back:\n%s", d)
 	}
 }

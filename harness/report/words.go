@@ -44,7 +44,7 @@ func excuseOf(c *evidence.CaseEntry) outcome.Word {
 			return w
 		}
 	}
-	return outcome.WordAccepted // a stored summary may have no outcomes
+	return outcome.WordAccepted
 }
 
 // didNotRepeat reports whether a case has gone wrong, and then hardly ever again.
