@@ -87,7 +87,7 @@ func TestAction(t *testing.T) {
 		code          int
 		want, wantArg string
 	}{
-		{map[string]string{"reference": server, "args": "cluster/myid* --seed 7"}, outcome.ExitOK, " pass in ", "--new"},
+		{map[string]string{"reference": server, "args": "cluster/myid* --seed 7"}, outcome.ExitOK, " same, in ", "--new"},
 		{map[string]string{"reference": "recorded", "args": "broken.case"}, outcome.ExitDifferent, "::error file=broken.case", "recorded"},
 		{map[string]string{"reference": "recorded", "args": "broken.case", "base": "v0"}, outcome.ExitNothing, "--base v0: ", ""},
 		{map[string]string{"reference": "recorded", "args": "broken.case", "changed-since": "v0"}, outcome.ExitNothing, "--changed-since v0: ", ""},

@@ -25,8 +25,8 @@ func TestRunningRedis(t *testing.T) {
 			t.Errorf("%s: exit code %d, want %d and %q:\n%s", name, cmd.ProcessState.ExitCode(), code, want, out)
 		}
 	}
-	run("run cluster/on_a_replica client/restricted_default_user", 0, "1 pass, 1 skip")
-	run("run cluster/keyslot", 0, "1 pass")
+	run("run cluster/on_a_replica client/restricted_default_user", 0, "2 cases: 1 same, 1 not compared")
+	run("run cluster/keyslot", 0, ": 1 same")
 
 	c := probe.Client(a)
 	defer c.Close()

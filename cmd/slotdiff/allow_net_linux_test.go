@@ -231,7 +231,7 @@ func TestIsolationFallsBack(t *testing.T) {
 	}
 	target := fmt.Sprintf(`cmd:sh -c '[ "$(readlink /proc/self/ns/net)" = "%s" ] && exec slotnode {conf}'`, here)
 	out, _ := tool(t.Context(), dir, "--target", target, "redirect/moved_after_claim").CombinedOutput()
-	for _, want := range []string{"they cannot be isolated", "a server could dial", "1 pass"} {
+	for _, want := range []string{"they cannot be isolated", "a server could dial", ": 1 same"} {
 		if !bytes.Contains(out, []byte(want)) {
 			t.Errorf("%q is not in:\n%s", want, out)
 		}

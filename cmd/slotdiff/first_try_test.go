@@ -50,7 +50,7 @@ func TestServerWithAHook(t *testing.T) {
 	same := func(*faulty.Server) {}
 	t.Run("final states", func(t *testing.T) {
 		const run = "run keys/same_slot_owned"
-		w.wantRun(t, 0, against(run, same), `^final states: 1: 1 equal`, `!inherited`)
+		w.wantRun(t, 0, against(run+" --format json", same), `"type":"summary".*"ends":\{"equal":1\}`, `!inherited`)
 		w.wantRun(t, 1, against(run, func(s *faulty.Server) { s.Fields = []string{"blocked_clients"} }), `blocked-clients`)
 	})
 	t.Run("reduce", func(t *testing.T) {
@@ -151,5 +151,5 @@ func TestCommandsOnAServerThatCrashesOnAQuery(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	server := buildMock(t)(faulty.Server{Crashes: "DBSIZE"})
-	plainWorkspace(t).wantRun(t, 0, twoBuilds("fuzz commands --batch 200 --execs 1 --max-time 2m", server, server), ` 1 episodes`, `^inherited`)
+	plainWorkspace(t).wantRun(t, 0, twoBuilds("fuzz commands -v --batch 200 --execs 1 --max-time 2m", server, server), ` 1 episodes`, `^inherited`)
 }

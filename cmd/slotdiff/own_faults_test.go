@@ -117,7 +117,7 @@ func (f faultyBuild) writeCases(pong string) {
 func TestFaultsInThisProcess(t *testing.T) {
 	t.Parallel()
 	program := buildWithFaults(t)
-	const campaign = "slotdiff fuzz garbage --generated-only --seed 5 --execs 1 --parallel 2 --max-reduce-time 1s --out out"
+	const campaign = "slotdiff fuzz garbage -v --generated-only --seed 5 --execs 1 --parallel 2 --max-reduce-time 1s --out out"
 	run := func(fault string, test func(f faultyBuild)) {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
@@ -168,8 +168,8 @@ func TestFaultsInThisProcess(t *testing.T) {
 			f.exits(3, both+"--out parts/first", message, "--rest-of")
 			f.exits(0, "test -e parts/first/latest/report.html && ! ls -d parts/first/.partial-*")
 			f.fault = ""
-			f.exits(0, both+"--rest-of parts/first/latest --out parts/rest", "1 pass in")
-			f.exits(1, "slotdiff merge parts --out out", "1 pass, 1 fail")
+			f.exits(0, both+"--rest-of parts/first/latest --out parts/rest", ": 1 same, in ")
+			f.exits(1, "slotdiff merge parts --out out", "2 cases: 1 same, 1 changed")
 			f.exits(1, f.failure("first").ReplayCmd, "+PANG")
 		})
 	}

@@ -2,17 +2,21 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strconv"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/node/server"
@@ -50,7 +54,7 @@ func TestScripts(t *testing.T) {
 			env.Setenv("SRC", root)
 			return err
 		},
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "counted": counted},
 	}
 	testscript.Run(t, params)
 	// These wait for time limits, run campaigns, repeat crashes, follow a project through many runs, or have doctor build a hundred clusters.
@@ -77,5 +81,16 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	if got != want {
 		ts.Fatalf("exit code %d, want %d", got, want)
+	}
+}
+
+// counted PATTERN [OUT] wants a line such as "steps: 3: 1 equal, 2 excused (baseline 2)" for the outcomes in the newest summary.json below OUT.
+func counted(ts *testscript.TestScript, _ bool, args []string) {
+	var sum struct{ Outcomes outcome.Counts }
+	out := append(args, "artifacts/runs")[1]
+	ts.Check(json.Unmarshal([]byte(ts.ReadFile(out+"/latest/summary.json")), &sum))
+	got := fmt.Sprintf("steps: %s\nfacts: %s", sum.Outcomes.Steps, sum.Outcomes.Facts)
+	if !regexp.MustCompile("(?m)" + args[0]).MatchString(got) {
+		ts.Fatalf("the outcomes are\n%s", got)
 	}
 }

@@ -23,17 +23,7 @@ import (
 func (s *Summary) took() time.Duration { return time.Duration(s.TookMS) * time.Millisecond }
 
 func (s *Summary) overview() *overview.Campaign {
-	t, what := &s.Totals, s.Engine
-	if what == Combined {
-		what = "fuzzing"
-	}
 	o := &overview.Campaign{Control: s.Control, Incomplete: s.incomplete(), Details: s.details()}
-	o.Counts = fmt.Sprintf("%s of %s: seed %d, shard %s, %d episodes, %d commands, %d packets in %s",
-		what, s.Target, s.Seed, s.Shard, t.Episodes, t.Commands, t.Packets, s.took().Round(10*time.Millisecond))
-	if t.SearchMS > 0 && s.TookMS > 0 {
-		shards := int64(max(1, s.Merged)) // they run at once
-		o.Counts += fmt.Sprintf(", %d%% of it search", min(100, 100*t.SearchMS/(shards*s.TookMS)))
-	}
 	if s.Bugs != nil && s.Bugs.Index != "" {
 		o.Index, o.IndexLink = s.Bugs.Index, linkFrom(s.Dir, s.Bugs.Index)
 	}
@@ -115,8 +105,13 @@ func (s *Summary) DescribeAvoided() string { return avoid.Describe(s.Avoided) }
 func (s *Summary) details() []string {
 	var b strings.Builder
 	t, took := &s.Totals, s.took()
+	fmt.Fprintf(&b, "seed %d, shard %s, %d episodes, %d commands, %d packets\n", s.Seed, s.Shard, t.Episodes, t.Commands, t.Packets)
 	if p := s.Partial; p.Commands+p.Packets > 0 {
 		fmt.Fprintf(&b, "of these, %d commands and %d packets belong to episodes that were cut off\n", p.Commands, p.Packets)
+	}
+	if t.SearchMS > 0 && s.TookMS > 0 {
+		shards := int64(max(1, s.Merged)) // they run at once
+		fmt.Fprintf(&b, "%d%% of the time was search\n", min(100, 100*t.SearchMS/(shards*s.TookMS)))
 	}
 	if t.Cases > 0 && took > 0 {
 		fmt.Fprintf(&b, "ran %d mutated cases, %.0f a minute\n", t.Cases, float64(t.Cases)/took.Minutes())

@@ -89,15 +89,3 @@ func (s *Score) add(c *CaseEntry) {
 	}
 }
 
-// CountNotRun returns how many cases were not run because of the target, and how many of those have a cause that is not accepted.
-func (s *Summary) CountNotRun() (all, failing int) {
-	for i := range s.Cases {
-		if s.Cases[i].NotRun {
-			all++
-		}
-		if s.Cases[i].FailsAsNotRun {
-			failing++
-		}
-	}
-	return all, failing
-}

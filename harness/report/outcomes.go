@@ -13,15 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// The facts of snapshots are called "facts" in the line that scripts read, and have a plainer name for people.
-const (
-	factsForScripts = "facts"
-	factsForPeople  = "values in cluster states"
-)
-
-// counted returns the counts of the steps, the final states and their facts, each formatted by format. It returns nil if no step was
-// counted.
-func counted(s *evidence.Summary, factsName string, format func(outcome.Tally) string) (out []fact) {
+// counted returns the counts of the steps, the final states and their facts. It returns nil if no step was counted.
+func counted(s *evidence.Summary) (out []fact) {
 	if s.Outcomes.Steps == nil {
 		return nil
 	}
@@ -32,15 +25,13 @@ func counted(s *evidence.Summary, factsName string, format func(outcome.Tally) s
 	for _, part := range []struct {
 		name  string
 		tally outcome.Tally
-	}{{unit, s.Outcomes.Steps}, {"final states", s.Outcomes.Ends}, {factsName, s.Outcomes.Facts}} {
+	}{{unit, s.Outcomes.Steps}, {"final states", s.Outcomes.Ends}, {"values in cluster states", s.Outcomes.Facts}} {
 		if len(part.tally) > 0 {
-			out = append(out, fact{part.name, format(part.tally)})
+			out = append(out, fact{part.name, part.tally.ByWord().String()})
 		}
 	}
 	return out
 }
-
-func inWords(t outcome.Tally) string { return t.ByWord().String() }
 
 const howToShow = "to see it, run locally or set " + evidence.ShippedVariable + "=show"
 
@@ -157,28 +148,6 @@ func asidesText(s *evidence.Summary, retried, verbose bool) string {
 	return b.String()
 }
 
-// scriptsHeading sets the lines for scripts apart from the result, because they count in other words, such as "pass" for "same".
-const scriptsHeading = "counts for scripts:"
-
-// scriptLines returns the lines that count steps and cases for scripts. Their words must not change. Only -v names the outcomes.
-func scriptLines(s *evidence.Summary, opts Options) []string {
-	if !opts.forScripts() {
-		return nil
-	}
-	format := outcome.Tally.Brief
-	if opts.Verbose {
-		format = outcome.Tally.String
-	}
-	lines := []string{faint.Render(scriptsHeading)}
-	if printsScore(s, opts) {
-		lines = append(lines, scoreForScripts(s)...)
-	}
-	for _, f := range counted(s, factsForScripts, format) {
-		lines = append(lines, faint.Render(f.Name+": "+f.Value))
-	}
-	return append(lines, Tally(s))
-}
-
 // whyNotCompared counts the steps, final states and facts that were not compared, by reason.
 func whyNotCompared(s *evidence.Summary) map[string]int {
 	counts := map[string]int{}
@@ -196,7 +165,7 @@ func whyNotCompared(s *evidence.Summary) map[string]int {
 func outcomesMarkdown(s *evidence.Summary) string {
 	var b strings.Builder
 	gap := "\n"
-	for _, f := range counted(s, factsForPeople, inWords) {
+	for _, f := range counted(s) {
 		fmt.Fprintf(&b, "%s- %s: %s\n", gap, f.Name, prose(f.Value))
 		gap = ""
 	}

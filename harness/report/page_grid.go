@@ -69,7 +69,7 @@ func (p *pageData) Grid() *gridView {
 	if view.Groups == nil {
 		return nil
 	}
-	view.Counts = inWords(cells)
+	view.Counts = cells.ByWord().String()
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		row := gridRow{Name: visible(name)}
 		for _, g := range view.Groups {

@@ -61,7 +61,7 @@ func (p *pageData) Unfinished() string {
 
 // facts are the details of the run: when it ran, how, and against what.
 func facts(s *evidence.Summary) []fact {
-	out := slices.Concat([]fact{{"compares", s.Meaning}}, counted(s, factsForPeople, inWords), []fact{{"run", s.RunID}, {"started", s.StartedUTC}})
+	out := slices.Concat([]fact{{"compares", s.Meaning}}, counted(s), []fact{{"run", s.RunID}, {"started", s.StartedUTC}})
 	if s.Target != nil {
 		out = append(out, fact{"target", s.Target.String()})
 	}

@@ -5,7 +5,7 @@
 //
 // Causes are joined into entries, which are the same in the terminal, the reports and the baseline. An entry stands for one thing to fix, such as "a
 // value, not -MOVED: DUMP, XREAD". Runs and campaigns are written alike: package campaign hands over each finding as a case. People read the seven
-// words of package outcome, such as same and changed. The lines for scripts at the end of a log keep older words, such as pass and fail.
+// words of package outcome, such as same and changed.
 //
 // summary.md begins with what fails the run, the worst first. What is fixed, inherited, accepted or not compared is folded. If the text
 // would not fit into a comment on GitHub, the last entries get only their headings; report.html has all of them in full.

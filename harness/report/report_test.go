@@ -21,7 +21,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -219,12 +218,12 @@ func TestManyFailures(t *testing.T) {
 	}
 	cause.Case, cause.Count = s.Cases[0].Case, len(s.Cases)
 	s.Causes = []evidence.CauseEntry{cause}
+	if live := printed(t, Text, Options{Live: true}, s); strings.Count(live, "says otherwise") != 1 {
+		t.Errorf("the cause is printed more than once:\n%s", live)
+	}
 	got := printed(t, Text, Options{}, s)
 	if n := strings.Count(got, "\nCHANGED "); n != 1 || !strings.Contains(got, "at      cases/redirect/fail000.case:53, the first of 473 cases\n") {
 		t.Errorf("%d failures shown:\n%s", n, got)
-	}
-	if live := printed(t, Text, Options{Live: true}, s); strings.Count(live, "says otherwise") != 1 {
-		t.Errorf("the cause is printed more than once:\n%s", live)
 	}
 
 	for i := range maxLines + 4 {
@@ -390,17 +389,4 @@ func TestProgressCountsPendingCases(t *testing.T) {
 	term.Count(8)
 	term.Running("bus/x", "strict")
 	want("10/10 done, 1 running again, 0s, 1 changed")
-}
-
-func TestATerminalCountsInOneVocabulary(t *testing.T) {
-	s := sample()
-	s.Outcomes.Steps, s.Profiles = outcome.Tally{outcome.Equal: 1}, []evidence.Score{{Profile: "routing", Passed: 1}}
-	for _, opts := range []Options{{Live: true}, {Live: true, Verbose: true}, {}} {
-		got := printed(t, Text, opts, s)
-		for _, line := range []string{"steps: 1", "1 pass, 2 fail", "passed  failed", scriptsHeading} {
-			if strings.Contains(got, line) != (opts.Verbose || !opts.Live) {
-				t.Errorf("%q with %+v:\n%s", line, opts, got)
-			}
-		}
-	}
 }

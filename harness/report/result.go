@@ -29,16 +29,11 @@ var endings = map[int]string{
 // maxLeftOut is how many reasons the result names without -v, so that it fits a screen.
 const maxLeftOut = 4
 
-// resultText says how a run has ended, what it has tested and left out, and what to do next. The lines for scripts follow, and last the path of the
-// report.
+// resultText says how a run has ended, what it has tested and left out, and what to do next. The path of the report comes last.
 func resultText(s *evidence.Summary, list []finding, dir string, opts Options) string {
-	duration := ""
-	if !opts.forScripts() { // otherwise the lines for scripts have it
-		duration = ", in " + took(s.DurationMS)
-	}
 	lines := []string{
 		style[worst(s)].Bold(true).Render(fmt.Sprintf("result: %s (exit code %d)%s", visible(ending(s, list)), s.ExitCode, clockWarning(s))),
-		"tested: " + visible(tested(s)) + duration,
+		"tested: " + visible(tested(s)) + ", in " + took(s.DurationMS),
 	}
 	for _, f := range fuzzers(s) {
 		lines = append(lines, fmt.Sprintf("  %-9s %s", f.Name, f.Value))
@@ -56,7 +51,6 @@ func resultText(s *evidence.Summary, list []finding, dir string, opts Options) s
 	for _, step := range nextSteps(s, list, dir) {
 		lines = append(lines, "next: "+step)
 	}
-	lines = append(lines, scriptLines(s, opts)...)
 	lines = append(lines, s.Bugs.Headline)
 	if len(list) > 0 {
 		lines = append(lines, conclusion(s, list))

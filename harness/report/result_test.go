@@ -23,21 +23,15 @@ func endOf(t *testing.T, s *evidence.Summary, opts Options) string {
 	return b.String()
 }
 
-func TestOnlyVerboseNamesOutcomes(t *testing.T) {
+func TestNoReportNamesOutcomes(t *testing.T) {
 	s := sample()
 	for _, r := range outcome.All() {
 		s.Outcomes.Steps.Add(r.Outcome, 1)
 	}
 	jargon := regexp.MustCompile(`\b(rare|sighted|transient|outlier|late|unconfirmed|waived|held-back|reference-lacks|FAIL|UNKNOWN|ORACLE-FAULT|KNOWN)\b`)
-	for name, text := range map[string]string{"the terminal": endOf(t, s, Options{}), "summary.md": string(must(Markdown(s))), "report.html": pageOf(s)} {
+	for name, text := range map[string]string{"the terminal": endOf(t, s, Options{Verbose: true}), "summary.md": string(must(Markdown(s))), "report.html": pageOf(s)} {
 		if found := jargon.FindAllString(text, -1); found != nil {
 			t.Errorf("%s says %q", name, found)
-		}
-	}
-	detailed := endOf(t, s, Options{Verbose: true})
-	for _, r := range outcome.All() {
-		if r.Outcome != outcome.Different {
-			contains(t, detailed, string(r.Outcome))
 		}
 	}
 }
@@ -46,7 +40,7 @@ func TestOnlyVerboseNamesOutcomes(t *testing.T) {
 func greenNight() *evidence.Summary {
 	s := &evidence.Summary{Command: "fuzz all", Live: true, Witness: "old", Outcomes: outcome.Counts{Steps: outcome.Tally{outcome.Equal: 9}}}
 	s.Campaign = &overview.Campaign{
-		Counts: "9 episodes", Fuzzers: make([]overview.Fuzzer, 6), Details: []string{"the reference crashed in secret"},
+		Fuzzers: make([]overview.Fuzzer, 6), Details: []string{"the reference crashed in secret"},
 		Coverage: []overview.Coverage{{Kind: "pair", Met: 3, Total: 4, Missing: []string{"pair:a+b"}}},
 	}
 	for i := range 30 {
@@ -97,16 +91,6 @@ func TestInconclusiveCampaignWithoutFindingsSaysWhy(t *testing.T) {
 	night.ExitCode = outcome.ExitInconclusive
 	night.Outcomes.Steps.Add(outcome.Unconfirmed, 1)
 	contains(t, endOf(t, night, Options{}), "result: inconclusive: too many differences did not repeat", "--times 20")
-}
-
-func TestLinesForScriptsStandTogetherAtTheEnd(t *testing.T) {
-	s := sample()
-	s.Outcomes.Steps, s.Outcomes.Ends = outcome.Tally{outcome.Equal: 1}, outcome.Tally{outcome.Equal: 1}
-	people, scripts, _ := strings.Cut(endOf(t, s, Options{}), scriptsHeading+"\n")
-	contains(t, people, "result: ", "tested: ", "next: ")
-	if want := regexp.MustCompile(`^steps: 1: 1 equal\nfinal states: 1: 1 equal\n1 pass, .*\n.* cases\nreport: .*\n$`); !want.MatchString(scripts) {
-		t.Errorf("the lines for scripts are\n%s", scripts)
-	}
 }
 
 func TestAControlFixesNothing(t *testing.T) {

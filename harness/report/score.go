@@ -62,27 +62,6 @@ func printsScore(s *evidence.Summary, opts Options) bool {
 	return scored(s) && (refkind.OfStored(s.Oracle, s.Policy) != refkind.OtherBuild || opts.Verbose)
 }
 
-// scoreForScripts returns the table of profiles among the lines for scripts, whose columns must not change. "not run" includes the skipped cases,
-// so that every case is in exactly one column.
-func scoreForScripts(s *evidence.Summary) []string {
-	line := func(cells ...any) string {
-		return strings.TrimSpace(fmt.Sprintf("%-9s  %6v  %6v  %5v  %7v  %s", cells...))
-	}
-	lines := []string{faint.Render(line("profile", "passed", "failed", "known", "not run", nextHeading(s)))}
-	for _, p := range s.Profiles {
-		lines = append(lines, line(p.Profile, p.Passed, p.Failed, p.Known, p.NotRun+p.Skipped, next(s, p)))
-	}
-	if other := withoutProfile(s); len(other)+len(s.NotRun) > 0 {
-		verdicts := map[verdict.Verdict]int{}
-		for _, c := range other {
-			verdicts[c.Verdict]++
-		}
-		passed, known, skipped := verdicts[verdict.Pass], verdicts[verdict.Known], verdicts[verdict.Skip]
-		lines = append(lines, line(otherRow, passed, len(other)-passed-known-skipped, known, skipped+len(s.NotRun), ""))
-	}
-	return lines
-}
-
 // withoutProfile returns the cases that count for no profile, such as the results that stand for a gate's episodes.
 func withoutProfile(s *evidence.Summary) (cases []*evidence.CaseEntry) {
 	for i := range s.Cases {
@@ -93,10 +72,9 @@ func withoutProfile(s *evidence.Summary) (cases []*evidence.CaseEntry) {
 	return cases
 }
 
-// scoreText is the table of profiles for a terminal. It counts in the words of the result, and adds up to the line "tested:". A log has
-// [scoreForScripts] instead.
+// scoreText is the table of profiles. It counts in the words of the result, and adds up to the line "tested:".
 func scoreText(s *evidence.Summary, opts Options) string {
-	if !printsScore(s, opts) || opts.forScripts() {
+	if !printsScore(s, opts) {
 		return ""
 	}
 	const longestProfile = 9

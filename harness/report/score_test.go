@@ -19,6 +19,7 @@ func TestTableOfProfilesHasEveryCase(t *testing.T) {
 	}
 	words := func(opts Options) string { return strings.Join(strings.Fields(endOf(t, s, opts)), " ") }
 	const tested = "4 cases: 2 same, 2 not compared"
-	contains(t, words(Options{Live: true}), "profile same not compared routing 1 1 other 1 1 ", tested)
-	contains(t, words(Options{}), tested, scriptsHeading+" profile passed failed known not run routing 1 0 0 1 other 1 0 0 1 ")
+	for _, opts := range []Options{{Live: true}, {}} {
+		contains(t, words(opts), "profile same not compared routing 1 1 other 1 1 ", tested)
+	}
 }

@@ -30,7 +30,7 @@ type Options struct {
 	Width int
 	// Height of the terminal in lines; zero if it is unknown.
 	Height int
-	// Verbose prints a line for every case, the names of the outcomes, and the details of a campaign.
+	// Verbose prints a line for every case, and the details of a campaign.
 	Verbose bool
 	// Env is the environment that selects colors (NO_COLOR, TERM ...). Nil means os.Environ.
 	Env []string
@@ -43,10 +43,6 @@ type Options struct {
 	// HideShipped prints only the public result; see [evidence.Summary.WithoutShipped].
 	HideShipped bool
 }
-
-// forScripts reports whether the output has the lines for scripts, such as "12 pass, 1 fail in 4.2s". A log always has them, and a terminal only with
-// -v.
-func (o Options) forScripts() bool { return !o.Live || o.Verbose }
 
 // lineWidth is the width to which the rows of a table are cut.
 func (o Options) lineWidth() int {
@@ -180,7 +176,7 @@ func (t *terminal) finish(key string, e evidence.CaseEntry) {
 	reported := t.reported(&e)
 	switch {
 	case !t.opts.Verbose && !t.worthALine(&e, reported):
-	case t.opts.forScripts():
+	case !t.opts.Live || t.opts.Verbose:
 		t.println(caseLine(&e, reported, t.opts.Verbose))
 	case t.named < maxNamed:
 		t.named++
@@ -295,38 +291,6 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	b.WriteString(resultText(s, list, dir, t.opts))
 	_, err := io.WriteString(t.w, styledOnly(b.String()))
 	return err
-}
-
-// Tally returns the line for scripts that counts the cases by verdict: "12 pass, 1 fail, 3 skip in 4.2s".
-func Tally(s *evidence.Summary) string {
-	if s.Campaign != nil {
-		return visible(s.Campaign.Counts)
-	}
-	var parts []string
-	notRun, _ := s.CountNotRun()
-	for _, v := range verdict.All() {
-		n := s.Counts[v]
-		if v == verdict.Skip && notRun > 0 {
-			parts, n = append(parts, style[v].Render(fmt.Sprintf("%d not run", notRun))), n-notRun
-		}
-		if n > 0 {
-			parts = append(parts, style[v].Render(fmt.Sprintf("%d %s", n, v)))
-		}
-	}
-	if len(parts) == 0 {
-		parts = []string{"no case ran"}
-	}
-	line := strings.Join(parts, ", ") + " in " + took(s.DurationMS)
-	if !s.Live && !onlyUnsafe(s) {
-		line += ", against the recording"
-	}
-	if n := len(s.Unsteady); n > 0 {
-		line += fmt.Sprintf(", %d flaky", n)
-	}
-	if s.Interrupted {
-		line += ", interrupted"
-	}
-	return line
 }
 
 // caseLine returns the line for one case, such as "changed  redirect/moved [strict]  0.1s  CAUSE". If reported is set, it omits the cause. With

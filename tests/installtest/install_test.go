@@ -145,7 +145,7 @@ func TestInstallFromProxy(t *testing.T) {
 		t.Errorf("--version: %q, want %q", got, want)
 	}
 	out := run(t, empty, nil, slotdiff, "run", "redirect/moved_after_claim", "--oracle", "recorded")
-	if !strings.Contains(out, "1 pass") {
+	if !strings.Contains(out, ": 1 same") {
 		t.Errorf("the main job:\n%s", out)
 	}
 	if out := run(t, empty, nil, slotdiff, "list"); !strings.Contains(out, "redirect/moved_after_claim") {

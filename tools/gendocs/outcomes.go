@@ -22,7 +22,8 @@ func outcomes(b *bytes.Buffer) error {
 	fmt.Fprint(b, "\nThey are the same for `run`, `replay`, `control`, `merge` and the fuzzers. If several apply, 1 wins over 2 and 2 over 3. "+
 		"A shard that is missing or did not finish gives 3, and with `--fail-stale` a stale entry of a baseline gives 1. "+
 		"If slotdiff itself runs out of files or memory, or panics, it always exits with 3.\n")
-	fmt.Fprint(b, forScripts)
+	fmt.Fprint(b, "\nEach step, final state, [fact of a snapshot](../reference/runs.md#snapshots) and input of a fuzzer has one of the outcomes below, "+
+		"which `outcomes` in summary.json counts. The last three columns give the exit code that an outcome asks for; see [Verdicts](../reference/verdicts.md).\n")
 	for _, w := range outcome.Words() {
 		fmt.Fprintf(b, "\n## %s\n\n| outcome | meaning | kind | exit | `--new` | `--fail-flaky` |\n|---|---|---|--:|--:|--:|\n", strings.ToUpper(string(w[:1]))+string(w[1:]))
 		for _, r := range outcome.All() {
@@ -34,12 +35,3 @@ func outcomes(b *bytes.Buffer) error {
 	}
 	return nil
 }
-
-const forScripts = "\n## Counts for scripts\n\n" +
-	"These lines follow the result, under the heading `counts for scripts:`. They are printed into a file or a pipe, and on a terminal only with `-v`. " +
-	"A line such as `9 pass, 1 known in 3s` and the table of profiles count cases by the verdicts of summary.json: `pass`, `fail`, " +
-	"`known` (it differs, but passes), `skip`, `unknown` and `oracle-fault` (the reference has failed). " +
-	"A `flaky` case has passed only when it was retried.\n\n" +
-	"Each step, final state, [fact of a snapshot](../reference/runs.md#snapshots) and input of a fuzzer has one of the outcomes below. " +
-	"The lines `steps:`, `final states:`, `facts:` and `inputs:` count them by kind; `-v` and summary.json name them. " +
-	"The last three columns give the exit code that an outcome asks for; see [Verdicts](../reference/verdicts.md).\n"

@@ -3,8 +3,6 @@ package overview
 
 // Campaign describes the work of one or more fuzzers.
 type Campaign struct {
-	// Counts is the line with the seed, the episodes and the time.
-	Counts string
 	// Control is set if the reference was run against itself.
 	Control bool
 	// Fuzzers is empty unless several have taken turns.
@@ -40,7 +38,7 @@ func (c *Campaign) Public() *Campaign {
 		return nil
 	}
 	return &Campaign{
-		Counts: c.Counts, Control: c.Control, Fuzzers: c.Fuzzers, Incomplete: c.Incomplete, Withheld: c.Withheld, Coverage: c.Coverage,
+		Control: c.Control, Fuzzers: c.Fuzzers, Incomplete: c.Incomplete, Withheld: c.Withheld, Coverage: c.Coverage,
 		Index: c.Index, IndexLink: c.IndexLink,
 	}
 }

@@ -49,12 +49,7 @@ func (t Tally) Of(k Kind) (n int) {
 }
 
 // String is "12: 9 equal, 3 excused (mask 2, late 1)". The most frequent reason comes first.
-func (t Tally) String() string { return t.text(true) }
-
-// Brief is [Tally.String] without the reasons.
-func (t Tally) Brief() string { return t.text(false) }
-
-func (t Tally) text(withReasons bool) string {
+func (t Tally) String() string {
 	byCount := slices.Sorted(maps.Keys(t))
 	slices.SortStableFunc(byCount, func(a, b Outcome) int { return t[b] - t[a] })
 	var parts []string
@@ -66,7 +61,7 @@ func (t Tally) text(withReasons bool) string {
 			}
 		}
 		switch n := t.Of(k); {
-		case withReasons && reasons != nil:
+		case reasons != nil:
 			parts = append(parts, fmt.Sprintf("%d %s (%s)", n, k, strings.Join(reasons, ", ")))
 		case n > 0:
 			parts = append(parts, fmt.Sprint(n, " ", k))
