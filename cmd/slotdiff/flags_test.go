@@ -35,9 +35,6 @@ func TestReleasedFlags(t *testing.T) {
 func addUsages(usages map[string]bool, path string, cmd *cobra.Command) {
 	usages[path] = true
 	add := func(f *pflag.Flag) {
-		if f.Hidden && f.Name != "commands" && f.Name != "learn" { // the manual shows these two
-			return
-		}
 		value := " VALUE"
 		if f.NoOptDefVal != "" {
 			value = ""
