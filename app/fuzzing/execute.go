@@ -39,7 +39,7 @@ func execute(ctx context.Context, r *opened, f Fuzzer) (_ *campaign.Summary, err
 	if c, ok := eng.(io.Closer); ok {
 		defer func() { err = errors.Join(err, c.Close()) }()
 	}
-	if ReferenceKind(env) == refkind.OtherBuild { // between two builds, a feature that only the target lacks is a regression
+	if env.ReferenceKind == refkind.OtherBuild { // between two builds, a feature that only the target lacks is a regression
 		f.Features |= env.Server.Lacks &^ env.Reference.Lacks
 	}
 	opts.Lacks = env.Lacking(f.Features)

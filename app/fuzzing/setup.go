@@ -79,14 +79,11 @@ func EnvOf(suite *gate.Suite) campaign.Env {
 	env.Baseline, env.Unrecorded = suite.Baseline, !suite.IsRecordedBuild()
 	env.Server, env.Hook = probed.Server, probed.Hook
 	if probed.Reference != nil {
-		env.OnlyNew = true
+		env.ReferenceKind = refkind.OtherBuild
 		env.SetReference(probed.Reference.Server)
 	}
 	return env
 }
-
-// ReferenceKind returns the kind of an engine's reference.
-func ReferenceKind(env campaign.Env) refkind.Kind { return refkind.OfFuzzer(env.Oracle, env.OnlyNew) }
 
 // complete fills in the campaign's options that depend on the open servers, such as the drivers and the baseline for triage.
 func (s *setup) complete(ctx context.Context, opts *campaign.Options) {
@@ -94,9 +91,9 @@ func (s *setup) complete(ctx context.Context, opts *campaign.Options) {
 	opts.Target, opts.Corpus, opts.Own = s.Target, s.corpus, s.own
 	t.Oracle, t.Target, t.Probed = env.Oracle, env.Target, env.Probed()
 	t.Baseline, t.Quirks, t.Bugs = env.Baseline, env.Quirks, env.Bugs
-	t.OnlyNew, t.Unrecorded = env.OnlyNew, env.Unrecorded
+	t.ReferenceKind, t.Unrecorded = env.ReferenceKind, env.Unrecorded
 	t.AllowNet, t.Flags = loopback.In(ctx).Nets(), append(t.Flags, transport.Flags(ctx)...)
-	if ReferenceKind(s.Env) == refkind.OtherBuild {
+	if env.ReferenceKind == refkind.OtherBuild {
 		t.Flags = append(t.Flags, "--new")
 	}
 	if env.Oracle != nil {
@@ -163,6 +160,6 @@ func CaseTarget(suite *gate.Suite) *bugs.Target {
 // Reduce shrinks a case for as long as it fails in the same way on open sides, or until the budget is spent.
 func Reduce(ctx context.Context, suite *gate.Suite, c *scenario.Case, seed uint64, budget time.Duration) (*triage.Finding, *scenario.Case, error) {
 	env := EnvOf(suite)
-	t := triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), OnlyNew: env.OnlyNew, ReduceBudget: budget})
+	t := triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), ReferenceKind: env.ReferenceKind, ReduceBudget: budget})
 	return t.Reduce(ctx, triage.Candidate{Case: c, Seed: seed})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
@@ -78,7 +79,7 @@ type Confirmation struct {
 func (f *Finding) Confirm(ctx context.Context, s *gate.Suite, c *scenario.Case, seed uint64, times int) Confirmation {
 	cfg := runner.Config{
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, Seed: seed, Mode: s.Modes()[0], Omit: s.Baseline.Omit(),
-		OnlyNew: s.Pair,
+		ReferenceKind: refkind.OfLive(s.Pair),
 		Causes: func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
 			causes := cause.Parts(c, res, step)
 			for i := range causes {

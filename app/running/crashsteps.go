@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	internalparallel "github.com/slotdiff/slotdiff/internal/parallel"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -40,7 +41,7 @@ func findCrashSteps(ctx context.Context, sides runner.Config, results []*verdict
 }
 
 func reduced(ctx context.Context, cfg runner.Config, res *verdict.Result, crash verdict.Cause) string {
-	cfg.Seed, cfg.Mode, cfg.OnlyNew, cfg.Causes = res.Seed, res.Mode, true, cause.Parts
+	cfg.Seed, cfg.Mode, cfg.ReferenceKind, cfg.Causes = res.Seed, res.Mode, refkind.OtherBuild, cause.Parts
 	shows := func(ctx context.Context, c *scenario.Case) bool {
 		causes := runner.Run(ctx, c, cfg).Causes
 		return ctx.Err() == nil && !slices.ContainsFunc(causes, func(v verdict.Cause) bool { return causekey.OfOracle(v.Kind) }) &&

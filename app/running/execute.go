@@ -130,7 +130,7 @@ func (r *opened) beginFuzzers(ctx context.Context, cases gate.Run, out report.Pr
 
 func (r *opened) triageOptions() triage.Options {
 	return triage.Options{
-		Oracle: r.suite.Oracle, Target: r.suite.Target, OnlyNew: r.Rules.New, Unrecorded: true, Baseline: r.suite.Baseline,
+		Oracle: r.suite.Oracle, Target: r.suite.Target, ReferenceKind: r.suite.ReferenceKind(), Unrecorded: true, Baseline: r.suite.Baseline,
 		ReduceBudget: fuzzing.SwarmReduceBudget,
 	}
 }

@@ -45,7 +45,7 @@ neither is fuzzed as one node that owns every slot.`,
 			Adjust:   func(env campaign.Env, opts *campaign.Options) { opts.Concurrency = env.Parallel },
 			Engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
 				opts.Oracle, opts.Target, opts.Corpus, opts.Bugs = env.Oracle, env.Target, env.Corpus, env.Bugs
-				opts.Probed, opts.Baseline, opts.OnlyNew = env.Probed(), env.Baseline, env.OnlyNew
+				opts.Probed, opts.Baseline, opts.ReferenceKind = env.Probed(), env.Baseline, env.ReferenceKind
 				opts.SendKnownBugs = env.SendsKnownBugs()
 				opts.Progress = reporting.Lines(os.Stderr)
 				engine := commands.NewParallel(opts, env.Parallel)

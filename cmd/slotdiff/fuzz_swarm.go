@@ -62,7 +62,7 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 				if env.Oracle == nil && file == "" {
 					opts.Describe = vocabulary.ForSwarmAlone
 				}
-				rules.New = fuzzing.ReferenceKind(env) == refkind.OtherBuild
+				rules.New = env.ReferenceKind == refkind.OtherBuild
 				if err := rules.Check(); err != nil {
 					return nil, fmt.Errorf("fuzz swarm: %w", err)
 				}

@@ -35,7 +35,7 @@ values is tried.`,
 				if refused != nil {
 					leftOut = []string{"settings with which a side does not start: " + strings.Join(refused, ", ")}
 				}
-				if err != nil || fuzzing.ReferenceKind(env) != refkind.OtherBuild {
+				if err != nil || env.ReferenceKind != refkind.OtherBuild {
 					return engine, err
 				}
 				reference := referenceOf(env)

@@ -93,7 +93,7 @@ func (s scene) run(t *testing.T, node oracle.Driver, kind refkind.Kind, fault ex
 	target := failures.Target.Watch(n.build(node, fault, &strikes))
 	ctx := transport.WithDialer(t.Context(), n.dial)
 	if s.episodes == nil {
-		r = runUnsafeCase(ctx, t, runner.Config{Oracle: reference, Target: target, OnlyNew: kind == refkind.OtherBuild})
+		r = runUnsafeCase(ctx, t, runner.Config{Oracle: reference, Target: target, ReferenceKind: kind})
 	} else {
 		r = s.runCampaign(ctx, t, kind, reference, target)
 	}
@@ -138,7 +138,7 @@ func runUnsafeCase(ctx context.Context, t *testing.T, cfg runner.Config) (r excu
 		r.Merge(res.Counts())
 		fmt.Fprintf(&report, "%s: %s: %s\n", res.Case, res.Verdict, res.Cause)
 	}
-	r.ExitCode, r.Report = r.RunExitCode(outcomes.Policy{OnlyNew: cfg.OnlyNew}), report.String()
+	r.ExitCode, r.Report = r.RunExitCode(outcomes.Policy{ReferenceKind: cfg.ReferenceKind}), report.String()
 	return r
 }
 
@@ -194,7 +194,7 @@ func (e fixedEpisodes) Episode(ctx context.Context, _ uint64) (campaign.Stats, [
 
 func (s scene) runCampaign(ctx context.Context, t *testing.T, kind refkind.Kind, reference, target oracle.Driver) excusetest.Result {
 	t.Helper()
-	env := campaign.Env{Oracle: reference, Target: target, OnlyNew: kind == refkind.OtherBuild}
+	env := campaign.Env{Oracle: reference, Target: target, ReferenceKind: kind}
 	opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir()}
 	if s.site == atSubscribe {
 		opts.Lacks = excusetest.Lacking(t, &env, kind, feature.PubSub, s.excuse)
@@ -207,7 +207,7 @@ func (s scene) runCampaign(ctx context.Context, t *testing.T, kind refkind.Kind,
 	e.lanes[0].skipsWarmUp = true // no episode has slots
 	// A failure goes to triage without a reduction, each step of which would wait for the crash or the hang.
 	e.references, e.reducers.pools = nil, nil
-	opts.Triage = triage.Options{Oracle: reference, Target: target, OnlyNew: kind == refkind.OtherBuild, Times: 1, ReduceBudget: time.Nanosecond}
+	opts.Triage = triage.Options{Oracle: reference, Target: target, ReferenceKind: kind, Times: 1, ReduceBudget: time.Nanosecond}
 	if s.once {
 		opts.Triage.Times = 0
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
@@ -94,7 +95,7 @@ func TestLostCommandIsALack(t *testing.T) {
 	}
 	for reference, want := range map[oracle.Driver]string{redis: "lacks CLUSTER LINKS", without(): ""} {
 		var got string
-		for _, l := range openEngine(t, campaign.Env{Oracle: reference, Target: without(), OnlyNew: true}, 1).Lacks() {
+		for _, l := range openEngine(t, campaign.Env{Oracle: reference, Target: without(), ReferenceKind: refkind.OtherBuild}, 1).Lacks() {
 			got += l.Cause + l.Known
 		}
 		if got != want {

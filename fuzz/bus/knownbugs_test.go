@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
@@ -27,7 +28,7 @@ func knownBug(t *testing.T, name string) *scenario.Case {
 
 func twoBuilds(t *testing.T, reference, target oracle.Driver) *Engine {
 	t.Helper()
-	return openEngine(t, campaign.Env{Oracle: reference, Target: fuzztest.Configured(target), OnlyNew: true, Quirks: fuzztest.Quirks(t)}, 2)
+	return openEngine(t, campaign.Env{Oracle: reference, Target: fuzztest.Configured(target), ReferenceKind: refkind.OtherBuild, Quirks: fuzztest.Quirks(t)}, 2)
 }
 
 // A known bug comes with the reference's result, because a short campaign has no time for a second run.

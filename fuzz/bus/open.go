@@ -44,7 +44,9 @@ func newEngine(ctx context.Context, env campaign.Env, lanes int, garbage bool) (
 	return e, nil
 }
 
-func (e *Engine) referenceKind() refkind.Kind { return refkind.OfFuzzer(e.env.Oracle, e.env.OnlyNew) }
+func (e *Engine) referenceKind() refkind.Kind {
+	return e.env.ReferenceKind.ForFuzzer(e.env.Oracle != nil)
+}
 
 func (e *Engine) open(ctx context.Context) (err error) {
 	env := &e.env

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
@@ -29,7 +30,7 @@ func TestWrongPacketThatItsCaseDoesNotShow(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e := openEngine(t, campaign.Env{Oracle: d, Target: fuzztest.Configured(d, [2]string{directive, "1"}), OnlyNew: true}, 1)
+			e := openEngine(t, campaign.Env{Oracle: d, Target: fuzztest.Configured(d, [2]string{directive, "1"}), ReferenceKind: refkind.OtherBuild}, 1)
 			ln := e.lanes[0]
 			f, err := ln.run(t.Context(), onePing(), false)
 			if err != nil || f == nil || f.answers == nil {
@@ -39,7 +40,7 @@ func TestWrongPacketThatItsCaseDoesNotShow(t *testing.T) {
 				ln.sides[1].stop()
 				ln.sides[1].driver, ln.headerDiff = d, nil
 			}
-			tri := triage.New(triage.Options{Oracle: d, Target: fuzztest.Configured(d), OnlyNew: true})
+			tri := triage.New(triage.Options{Oracle: d, Target: fuzztest.Configured(d), ReferenceKind: refkind.OtherBuild})
 			var g *triage.Finding
 			for range tc.episodes {
 				c := e.seen.candidate(f.signature(), func(shrink bool) *triage.Candidate {

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
@@ -28,7 +29,7 @@ func TestErrorRatesOfPackets(t *testing.T) {
 	packet := steps[slices.IndexFunc(steps, func(st busgen.Step) bool { return bus.Check(st.Frame).Rule == bus.RulePublishLengthWraps })]
 	input := soloInput{steps: []busgen.Step{{Do: busgen.DoSend, Link: onePing().Ops[1].Link, Frame: packet.Frame}}}
 	ratetest.CheckOnServers(t, "", func(ctx context.Context, t *testing.T, s ratetest.Sides) bool {
-		e := &Engine{env: campaign.Env{Oracle: s.Reference, Target: s.Target, OnlyNew: true}, quirks: list, gaps: gaps{dial: transport.DialerIn(ctx)}}
+		e := &Engine{env: campaign.Env{Oracle: s.Reference, Target: s.Target, ReferenceKind: refkind.OtherBuild}, quirks: list, gaps: gaps{dial: transport.DialerIn(ctx)}}
 		pool := func(d oracle.Driver) chan *solo {
 			lanes := make(chan *solo, 1)
 			lanes <- unopenedSolo(d, &e.gaps, nil)
@@ -41,7 +42,7 @@ func TestErrorRatesOfPackets(t *testing.T) {
 		}
 		ended, end := context.WithCancel(campaign.WithOvertime(ctx))
 		end()
-		g, err := triage.New(triage.Options{Oracle: s.Reference, Target: s.Target, OnlyNew: true}).Add(ended, *e.examine(ended, &batch{}, out))
+		g, err := triage.New(triage.Options{Oracle: s.Reference, Target: s.Target, ReferenceKind: refkind.OtherBuild}).Add(ended, *e.examine(ended, &batch{}, out))
 		if err != nil {
 			t.Fatal(err)
 		}

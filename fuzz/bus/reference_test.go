@@ -223,7 +223,7 @@ func TestHangOfBothSides(t *testing.T) {
 	for onlyNew, want := range map[bool]cause.Kind{true: causekey.TargetHang, false: causekey.OracleHang} {
 		t.Run(fmt.Sprint("new=", onlyNew), func(t *testing.T) {
 			t.Parallel()
-			e := openEngine(t, campaign.Env{Oracle: d, Target: fuzztest.Configured(d), OnlyNew: onlyNew}, 1)
+			e := openEngine(t, campaign.Env{Oracle: d, Target: fuzztest.Configured(d), ReferenceKind: refkind.OfLive(onlyNew)}, 1)
 			ln := e.lanes[0]
 			if err := ln.prepare(t.Context(), true); err != nil {
 				t.Fatal(err)

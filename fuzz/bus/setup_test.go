@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
@@ -46,7 +47,7 @@ func TestJudgeRulesOnAFailedHandshake(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			target := fuzztest.Configured(d)
-			e := openEngine(t, campaign.Env{Oracle: d, Target: target, OnlyNew: tc.onlyNew}, 1)
+			e := openEngine(t, campaign.Env{Oracle: d, Target: target, ReferenceKind: refkind.OfLive(tc.onlyNew)}, 1)
 			ln := e.lanes[0]
 			refuseAfterReset(t, ln, 1)
 			if tc.always {
@@ -57,7 +58,7 @@ func TestJudgeRulesOnAFailedHandshake(t *testing.T) {
 			if r.err != nil || r.candidate == nil || r.Packets != 0 {
 				t.Fatalf("the episode gives %+v", r)
 			}
-			g, err := triage.New(triage.Options{Oracle: d, Target: target, OnlyNew: tc.onlyNew}).Add(t.Context(), *r.candidate)
+			g, err := triage.New(triage.Options{Oracle: d, Target: target, ReferenceKind: refkind.OfLive(tc.onlyNew)}).Add(t.Context(), *r.candidate)
 			if err != nil || g.Outcome() != tc.want {
 				t.Errorf("want %s, got %+v, %v", tc.want, g, err)
 			}

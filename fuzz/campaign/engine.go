@@ -179,8 +179,9 @@ func EpisodeSeed(seed, index uint64) uint64 {
 type Env struct {
 	// Oracle and Target start nodes. Under --control both are the same driver. Oracle is nil for an engine that needs none.
 	Oracle, Target oracle.Driver
-	// OnlyNew and Unrecorded have the same meaning as in [triage.Options].
-	OnlyNew, Unrecorded bool
+	// ReferenceKind and Unrecorded have the same meaning as in [triage.Options].
+	ReferenceKind refkind.Kind
+	Unrecorded    bool
 	// Server is what the feature probe found out about the target. An engine leaves out what it lacks.
 	Server feature.Server
 	// Reference is the same for the first of two builds. Any other reference is taken to lack nothing.
@@ -228,5 +229,5 @@ func (env *Env) Pair(reference feature.Server) caserunner.Config {
 // SendsKnownBugs reports whether the inputs that trigger a known bug of the oracle's series are sent like any others. A build that was not
 // recorded may have the fix, and if it does not, the failure is inherited and does not count.
 func (env *Env) SendsKnownBugs() bool {
-	return refkind.OfFuzzer(env.Oracle, env.OnlyNew) == refkind.OtherBuild && env.Unrecorded
+	return env.ReferenceKind == refkind.OtherBuild && env.Unrecorded
 }

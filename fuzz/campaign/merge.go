@@ -40,7 +40,7 @@ func IsCampaign(dir string) bool {
 
 // Merge combines the shards of a campaign in a new directory below root. It adds up totals and coverage, joins findings with the same
 // cause, and joins the corpora. If a shard ran twice, the newest counts. It also returns the campaign as a run, for reports. Only the
-// shards can be resumed, not the result. OnlyNew applies if it is set in policy or in every shard.
+// shards can be resumed, not the result. The reference is another build if policy or every shard says so.
 func Merge(dirs []string, root string, now time.Time, policy outcome.Policy) (*Summary, *evidence.Summary, error) {
 	parts, err := readParts(dirs)
 	if err != nil {
@@ -61,7 +61,7 @@ func Merge(dirs []string, root string, now time.Time, policy outcome.Policy) (*S
 	}
 	s.Merged, s.Missing = len(parts), evidence.MissingShards(names)
 	s.Outcomes.Steps.Add(outcome.Unfinished, len(s.Missing))
-	s.Policy.OnlyNew = s.Policy.OnlyNew || policy.OnlyNew
+	s.Policy.ReferenceKind = max(s.Policy.ReferenceKind, policy.ReferenceKind)
 	s.ExitCode = outcome.ExitCode(s.ending())
 	if evidence.OmitsShipped() && len(s.public().Findings) < len(s.Findings) { // a shard's corpus may hold the inputs of the withheld findings
 		s.Kept, err = 0, os.RemoveAll(filepath.Join(dir, "corpus"))
@@ -111,7 +111,7 @@ func join(dir string, parts []*part) (s *Summary, err error) {
 			return nil, err
 		}
 	}
-	s.Policy.OnlyNew = !slices.ContainsFunc(parts, func(p *part) bool { return !p.Policy.OnlyNew })
+	s.Policy.ReferenceKind = slices.MinFunc(parts, func(a, b *part) int { return int(a.Policy.ReferenceKind - b.Policy.ReferenceKind) }).Policy.ReferenceKind
 	s.Policy.FailFlaky = slices.ContainsFunc(parts, func(p *part) bool { return p.Policy.FailFlaky })
 	s.Policy.KeepsUnclear = !slices.ContainsFunc(parts, func(p *part) bool { return !p.Policy.KeepsUnclear })
 	s.Coverage = joinCoverage(parts, s.Totals.Tokens)

@@ -45,7 +45,7 @@ func (s *Summary) referenceKind() refkind.Kind {
 	if s.Oracle == noOracle {
 		return refkind.None
 	}
-	return refkind.OfLive(s.Policy.OnlyNew)
+	return s.Policy.ReferenceKind.ForFuzzer(true)
 }
 
 // public returns the summary in which findings that are not public are only counted. It is s itself if nothing has to be withheld.

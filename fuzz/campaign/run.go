@@ -278,11 +278,11 @@ func (r *runner) found(g triage.Finding, res *verdict.Result) {
 }
 
 func (r *runner) referenceKind() refkind.Kind {
-	return refkind.OfFuzzer(r.opts.Triage.Oracle, r.opts.Triage.OnlyNew)
+	return r.opts.Triage.ReferenceKind.ForFuzzer(r.opts.Triage.Oracle != nil)
 }
 
 func (r *runner) policy() outcome.Policy {
-	p := r.referenceKind().ExitPolicy()
+	p := outcome.PolicyFor(r.referenceKind())
 	p.FailFlaky, p.KeepsUnclear = r.opts.FailFlaky, r.opts.Triage.Bugs.IsStored()
 	return p
 }

@@ -145,7 +145,7 @@ func bySeverity(a, b *triage.Finding) int {
 
 func rank(g *triage.Finding) int {
 	order := []verdict.Verdict{verdict.Fail, verdict.Unknown, verdict.OracleFault, verdict.Known}
-	return len(order)*slices.Index(order, verdictOf(g, refkind.OtherBuild.ExitPolicy())) + slices.Index(order, g.Verdict())
+	return len(order)*slices.Index(order, verdictOf(g, outcome.PolicyFor(refkind.OtherBuild))) + slices.Index(order, g.Verdict())
 }
 
 const (

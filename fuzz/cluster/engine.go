@@ -85,7 +85,7 @@ type Engine struct {
 func New(ctx context.Context, env campaign.Env, opts Options) (_ *Engine, err error) {
 	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, register: register.Of(env.Oracle, env.Target)}
 	if env.Oracle != nil {
-		e.referenceKind = refkind.OfLive(env.OnlyNew)
+		e.referenceKind = env.ReferenceKind.ForFuzzer(true)
 	}
 	if env.Bugs.IsStored() {
 		e.avoid = env.Bugs.Avoidance(e.Name())

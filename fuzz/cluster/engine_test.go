@@ -68,7 +68,7 @@ func investigateWith(t *testing.T, e *Engine, onlyNew bool) *triage.Finding {
 		t.Fatalf("%d candidates, %v", len(found), err)
 	}
 	t.Chdir(t.TempDir())
-	g, err := triage.New(triage.Options{Dir: "relative", OnlyNew: onlyNew}).Add(t.Context(), found[0])
+	g, err := triage.New(triage.Options{Dir: "relative", ReferenceKind: refkind.OfLive(onlyNew)}).Add(t.Context(), found[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +210,7 @@ func TestFailoverThatBothBuildsLack(t *testing.T) {
 		return fuzztest.Configured(oracletest.Redis(t), [2]string{"user", "default on nopass ~* &* +@all -cluster|failover"})
 	}
 	for _, both := range []bool{true, false} {
-		env := campaign.Env{Oracle: oracletest.Redis(t), Target: without(), OnlyNew: true}
+		env := campaign.Env{Oracle: oracletest.Redis(t), Target: without(), ReferenceKind: refkind.OtherBuild}
 		if both {
 			env.Oracle = without()
 		}

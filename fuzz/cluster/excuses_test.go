@@ -275,7 +275,7 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 	}
 	counted, schedule := new(churning), new(sim.Schedule)
 	must(schedule.UnmarshalText([]byte(text)))
-	env := campaign.Env{Target: triage.Watch(r.Driver), Server: *r.found, OnlyNew: kind == refkind.OtherBuild}
+	env := campaign.Env{Target: triage.Watch(r.Driver), Server: *r.found, ReferenceKind: kind}
 	if kind.IsLive() {
 		env.Oracle = triage.Watch(r.Driver)
 	}
@@ -345,7 +345,7 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 	}
 
 	opts.Triage = triage.Options{
-		Oracle: env.Oracle, Target: env.Target, OnlyNew: env.OnlyNew, Bugs: env.Bugs, Baseline: env.Baseline, ReduceBudget: time.Nanosecond,
+		Oracle: env.Oracle, Target: env.Target, ReferenceKind: env.ReferenceKind, Bugs: env.Bugs, Baseline: env.Baseline, ReduceBudget: time.Nanosecond,
 	}
 	sum, err := campaign.Run(t.Context(), counted, opts)
 	must(err)

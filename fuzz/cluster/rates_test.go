@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/sim"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/tests/ratetest"
 )
 
@@ -29,7 +30,7 @@ func TestErrorRatesOfSchedules(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			g, err := triage.New(triage.Options{OnlyNew: true}).Add(t.Context(), found[len(found)-1])
+			g, err := triage.New(triage.Options{ReferenceKind: refkind.OtherBuild}).Add(t.Context(), found[len(found)-1])
 			if err != nil {
 				t.Fatal(err)
 			}

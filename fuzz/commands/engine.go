@@ -39,9 +39,9 @@ type Options struct {
 	Probed *runner.Probed
 	// Baseline accepts differences and missing commands. It may be nil.
 	Baseline *baseline.Baseline
-	// OnlyNew says that failures of the oracle do not count, so that they are not shrunk. A setting that only one side accepts
+	// If ReferenceKind is another build, its failures do not count, and are not shrunk. A setting that only one side accepts
 	// is then a difference.
-	OnlyNew bool
+	ReferenceKind refkind.Kind
 	// SendKnownBugs sends the commands that trigger a known bug of the oracle's series too; see [campaign.Env.SendsKnownBugs].
 	SendKnownBugs bool
 	// Window is the maximum number of commands in a window. Zero means DefaultWindow.
@@ -106,7 +106,7 @@ func New(opts Options) *Engine {
 	}
 }
 
-func (e *Engine) referenceKind() refkind.Kind { return refkind.OfLive(e.opts.OnlyNew) }
+func (e *Engine) referenceKind() refkind.Kind { return e.opts.ReferenceKind.ForFuzzer(true) }
 
 // Close stops the nodes.
 func (e *Engine) Close() error {

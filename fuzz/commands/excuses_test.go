@@ -126,9 +126,9 @@ func runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) 
 		e := inMemoryEngine(t, sides)
 		e.opts.Commands = sceneWindows
 		opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir(), Serial: true, Target: oracle.Identity{How: oracle.Bundled}}
-		opts.Triage = triage.Options{Oracle: sides.Reference, Target: sides.Target, OnlyNew: kind == refkind.OtherBuild, Parallel: 1}
+		opts.Triage = triage.Options{Oracle: sides.Reference, Target: sides.Target, ReferenceKind: kind, Parallel: 1}
 		if s.lack != "" {
-			env := campaign.Env{OnlyNew: opts.Triage.OnlyNew}
+			env := campaign.Env{ReferenceKind: opts.Triage.ReferenceKind}
 			opts.Lacks = excusetest.Lacking(t, &env, kind, feature.Scripts, s.lack)
 			e.target.Lacks, e.opts.Commands = env.Server.Lacks|e.bed.server.Lacks, windowsWithScripts
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -102,7 +103,7 @@ func TestBothBuildsHangAtTheDeadline(t *testing.T) {
 	t.Parallel()
 	d := oracletest.Redis(t)
 	for _, both := range []bool{false, true} {
-		e := unprobedEngine(t, Options{Oracle: d, Target: d, OnlyNew: true, Commands: 500, ShrinkBudget: -1})
+		e := unprobedEngine(t, Options{Oracle: d, Target: d, ReferenceKind: refkind.OtherBuild, Commands: 500, ShrinkBudget: -1})
 		episodes(t, e, 1)
 		errs := [2]error{targetSide: os.ErrDeadlineExceeded}
 		if both {

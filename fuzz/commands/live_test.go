@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -43,7 +44,7 @@ func unprobedEngine(t *testing.T, opts Options) *Engine {
 
 // inMemoryEngine compares two builds of ratetest's fake server, with one short window in each episode.
 func inMemoryEngine(t *testing.T, s ratetest.Sides) *Engine {
-	e := unprobedEngine(t, Options{Oracle: s.Reference, Target: s.Target, OnlyNew: true, Commands: 1, Window: 1})
+	e := unprobedEngine(t, Options{Oracle: s.Reference, Target: s.Target, ReferenceKind: refkind.OtherBuild, Commands: 1, Window: 1})
 	e.bed.layout, e.bed.alike, e.bed.server = cmdgen.LayoutSingle, true, feature.Server{Lacks: feature.Admin, StartsFull: true}
 	return e
 }

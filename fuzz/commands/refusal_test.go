@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
@@ -44,9 +45,9 @@ func TestJudgeRulesOnARefusedSetUp(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			target := refusing(d, tc.always)
-			e := unprobedEngine(t, Options{Oracle: d, Target: target, OnlyNew: true, Commands: 500, ShrinkBudget: -1})
+			e := unprobedEngine(t, Options{Oracle: d, Target: target, ReferenceKind: refkind.OtherBuild, Commands: 500, ShrinkBudget: -1})
 			opts := campaign.Options{Seed: 1, Execs: 2, Dir: t.TempDir(), Serial: true}
-			opts.Triage = triage.Options{Oracle: d, Target: target, OnlyNew: true, ReduceBudget: time.Nanosecond}
+			opts.Triage = triage.Options{Oracle: d, Target: target, ReferenceKind: refkind.OtherBuild, ReduceBudget: time.Nanosecond}
 			sum, err := campaign.Run(t.Context(), &ofSceneSeed{Engine: e}, opts)
 			if err != nil {
 				t.Fatal(err)
@@ -68,7 +69,7 @@ func TestOneRefusalKeepsTheLayout(t *testing.T) {
 	t.Parallel()
 	d := oracletest.Redis(t)
 	for _, always := range []bool{false, true} {
-		e := newEngine(t, Options{Oracle: d, Target: refusing(d, always), OnlyNew: true})
+		e := newEngine(t, Options{Oracle: d, Target: refusing(d, always), ReferenceKind: refkind.OtherBuild})
 		e.bed.bind(t.Context())
 		if _, err := e.chooseLayout(t.Context()); err == nil || len(e.queued) != 1 || e.bed.layout != cmdgen.LayoutPuppets {
 			t.Fatalf("the first refusal gives %v, %d candidates and layout %d", err, len(e.queued), e.bed.layout)

@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/observe/dataset"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -197,7 +198,7 @@ func (v verdicts) causes() string {
 // compareAll runs traces on a stock store and on a patched one, whose random numbers always differ.
 func compareAll(t *testing.T, patches map[string]patch, b *baseline.Baseline, traces ...*trace.Trace) (v verdicts) {
 	t.Helper()
-	e, tri := gateOf(new(store), &store{patches: patches, stream: 1}, b), triage.New(triage.Options{OnlyNew: true, Baseline: b})
+	e, tri := gateOf(new(store), &store{patches: patches, stream: 1}, b), triage.New(triage.Options{ReferenceKind: refkind.OtherBuild, Baseline: b})
 	for _, tr := range traces {
 		c, _ := e.runBoth(t.Context(), tr) // a store has no errors
 		m, _ := e.compare(t.Context(), c.target, c.reference, new(campaign.Stats))
@@ -221,7 +222,7 @@ func loadBaseline(t *testing.T, file string, update bool) *baseline.Baseline {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.OnlyNew()
+	b.ReferenceKind = refkind.OtherBuild
 	b.Bind(oracle.Identity{}, "strict")
 	return b
 }

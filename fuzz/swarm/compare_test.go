@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -122,7 +123,7 @@ func TestBuildsThatAreFarApart(t *testing.T) {
 func runSeries(ctx context.Context, t *testing.T, e *Engine, first, n uint64, atOnce int) (*campaign.Summary, uint64) {
 	t.Helper()
 	opts := campaign.Options{Seed: first, Execs: n, Dir: t.TempDir(), Concurrency: atOnce, Workers: atOnce, Target: oracle.Identity{How: oracle.Bundled}}
-	opts.Triage.OnlyNew, opts.Triage.Bugs, opts.Triage.Baseline = true, e.env.Bugs, e.env.Baseline
+	opts.Triage.ReferenceKind, opts.Triage.Bugs, opts.Triage.Baseline = refkind.OtherBuild, e.env.Bugs, e.env.Baseline
 	series := e.Series(ctx, 7, first)
 	sum, err := campaign.Run(ctx, series, opts)
 	if sum == nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
@@ -86,7 +87,7 @@ func (capable) Identity() oracle.Identity { return oracle.Identity{} }
 
 func engineOf(reference, target model, twoBuilds bool) *Engine {
 	s := &drive.Server{Driver: capable{}, Catalog: cmdgen.LoadCatalog()}
-	e := newEngine(campaign.Env{OnlyNew: twoBuilds, Bugs: new(tracker.Collection)}, Options{Target: s}, &target)
+	e := newEngine(campaign.Env{ReferenceKind: refkind.OfLive(twoBuilds), Bugs: new(tracker.Collection)}, Options{Target: s}, &target)
 	e.menu, e.Replay = draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes}), func(path string) string { return path }
 	if reference != nil {
 		e.reference, e.opts.Reference = &reference, s
@@ -95,13 +96,13 @@ func engineOf(reference, target model, twoBuilds bool) *Engine {
 }
 
 func triageOf(e *Engine) *triage.Triage {
-	return triage.New(triage.Options{Engine: e, OnlyNew: e.env.OnlyNew, Bugs: e.env.Bugs, ReduceBudget: time.Hour})
+	return triage.New(triage.Options{Engine: e, ReferenceKind: e.env.ReferenceKind, Bugs: e.env.Bugs, ReduceBudget: time.Hour})
 }
 
 func runCampaign(t *testing.T, e *Engine, failFlaky bool, changes ...func(*campaign.Options)) *campaign.Summary {
 	t.Helper()
 	opts := campaign.Options{Seed: 1, Execs: 100, Dir: t.TempDir(), Serial: true, FailFlaky: failFlaky, Target: oracle.Identity{How: oracle.Bundled}}
-	opts.Triage.OnlyNew, opts.Triage.Bugs, opts.Triage.Baseline = e.env.OnlyNew, e.env.Bugs, e.env.Baseline
+	opts.Triage.ReferenceKind, opts.Triage.Bugs, opts.Triage.Baseline = e.env.ReferenceKind, e.env.Bugs, e.env.Baseline
 	opts.Triage.ReduceBudget = time.Hour
 	for _, change := range changes {
 		change(&opts)

@@ -288,7 +288,7 @@ func (s scene) campaign(t *testing.T, dir string, further patches, fault excuset
 			t.Fatal(err)
 		}
 	}
-	e.env.OnlyNew = s.kind == refkind.OtherBuild
+	e.env.ReferenceKind = s.kind
 	if s.kind == refkind.None {
 		e.reference, e.opts.Reference = nil, nil
 	}

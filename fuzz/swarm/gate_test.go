@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // This file tests what a gate spends on reruns.
@@ -144,7 +145,7 @@ func TestChangeIsRerunOnBothBuildsAtOnce(t *testing.T) {
 			}
 			close(goOn)
 		}()
-		if g, err := triage.New(triage.Options{OnlyNew: true}).Add(t.Context(), triage.Candidate{Mismatch: m}); err != nil || g == nil {
+		if g, err := triage.New(triage.Options{ReferenceKind: refkind.OtherBuild}).Add(t.Context(), triage.Candidate{Mismatch: m}); err != nil || g == nil {
 			t.Errorf("the change is not filed: %v", err)
 		}
 	})

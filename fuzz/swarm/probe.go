@@ -98,7 +98,7 @@ func (e *Engine) referenceKind() refkind.Kind {
 	if e.reference == nil {
 		return refkind.None
 	}
-	return refkind.OfLive(e.env.OnlyNew)
+	return e.env.ReferenceKind.ForFuzzer(true)
 }
 
 // mayMix reports whether the engine may run a cluster of both builds.

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // A crash that did not return is listed, but heads the summary of a run only if it fails that run. It may have shipped, so CI does not name it.
@@ -22,7 +23,7 @@ func TestSightingInTheSummaryOfARun(t *testing.T) {
 		t.Setenv(evidence.ShippedVariable, map[bool]string{true: "omit", false: "show"}[row.public])
 		g := &triage.Finding{Kind: causekey.TargetCrash, Cause: "target-crash " + title, Title: title, Dir: t.TempDir(), Path: TraceFile}
 		g.Rule(outcome.Sighted)
-		policy := outcome.Policy{OnlyNew: true, FailFlaky: row.failFlaky}
+		policy := outcome.Policy{ReferenceKind: refkind.OtherBuild, FailFlaky: row.failFlaky}
 		parts, err := Parts("swarm/", &campaign.Summary{Findings: []*triage.Finding{g}, Policy: policy, Totals: campaign.Totals{Episodes: 1}}, time.Now())
 		if err != nil {
 			t.Fatal(err)
@@ -51,7 +52,7 @@ func TestOpenFindingIsNoCrashOfTheTarget(t *testing.T) {
 	for _, setting := range []string{"show", "omit"} {
 		t.Setenv(evidence.ShippedVariable, setting)
 		g := &triage.Finding{Kind: causekey.TargetCrash, Cause: "target-crash unconfirmed in f", Title: "in f", Dir: t.TempDir(), OutOfTime: true}
-		policy := outcome.Policy{OnlyNew: true}
+		policy := outcome.Policy{ReferenceKind: refkind.OtherBuild}
 		parts, err := Findings("swarm/", &campaign.Summary{Findings: []*triage.Finding{g}, Policy: policy}, time.Now())
 		if err != nil {
 			t.Fatal(err)
@@ -75,7 +76,7 @@ func TestOpenFindingIsNoCrashOfTheTarget(t *testing.T) {
 func TestUnconfirmedDifferenceShowsTheTargetsAnswer(t *testing.T) {
 	g := &triage.Finding{Kind: causekey.Divergence, Cause: "divergence unconfirmed PONG", Dir: t.TempDir()}
 	g.Page.Expected, g.Page.Actual = "flags=master", "flags=replica"
-	policy := outcome.Policy{OnlyNew: true}
+	policy := outcome.Policy{ReferenceKind: refkind.OtherBuild}
 	parts, err := Findings("packets/", &campaign.Summary{Findings: []*triage.Finding{g}, Policy: policy}, time.Now())
 	if err != nil || parts[0].Verdict != verdict.Unknown {
 		t.Fatalf("%+v, %v", parts, err)
@@ -96,7 +97,7 @@ func TestUnconfirmedDifferenceShowsTheTargetsAnswer(t *testing.T) {
 
 func TestConfirmedFindingFailsARun(t *testing.T) {
 	g := &triage.Finding{Kind: causekey.TargetCrash, Cause: "target-crash in f", Dir: t.TempDir(), Confirmed: 6, Times: 6}
-	parts, err := Findings("swarm/", &campaign.Summary{Findings: []*triage.Finding{g}, Policy: outcome.Policy{OnlyNew: true}}, time.Now())
+	parts, err := Findings("swarm/", &campaign.Summary{Findings: []*triage.Finding{g}, Policy: outcome.Policy{ReferenceKind: refkind.OtherBuild}}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +110,7 @@ func TestNoiseIsNoChangeOfARun(t *testing.T) {
 	for _, ruling := range []outcome.Outcome{outcome.Varies, outcome.Busy, outcome.Waived, outcome.Outlier, outcome.Rare} {
 		g := &triage.Finding{Kind: causekey.Divergence, Cause: "divergence noise PONG", Title: "PONG differs", Dir: t.TempDir()}
 		g.Rule(ruling)
-		policy := outcome.Policy{OnlyNew: true}
+		policy := outcome.Policy{ReferenceKind: refkind.OtherBuild}
 		parts, err := Findings("packets/", &campaign.Summary{Findings: []*triage.Finding{g}, Policy: policy}, time.Now())
 		if err != nil {
 			t.Fatal(err)

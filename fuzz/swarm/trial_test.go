@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
@@ -39,7 +40,7 @@ func traceOf(commands ...string) *trace.Trace {
 func groupsOf(ctx context.Context, t *testing.T, e *Engine) []*triage.Finding {
 	t.Helper()
 	_, found, _ := e.Episode(ctx, 1) // a model has no errors
-	tri := triage.New(triage.Options{OnlyNew: true})
+	tri := triage.New(triage.Options{ReferenceKind: refkind.OtherBuild})
 	for _, c := range found {
 		if _, err := tri.Add(ctx, c); err != nil {
 			t.Fatal(err)
@@ -55,7 +56,7 @@ func TestErrorRatesOfTraces(t *testing.T) {
 		return new(model(func(*trace.Trace) *drive.Violation { return map[bool]*drive.Violation{true: crashIn("f")}[b.Fails()] }))
 	}
 	ratetest.Check(t, 400, func(t *testing.T, reference, target *ratetest.Build) bool {
-		e := newEngine(campaign.Env{OnlyNew: true, Parallel: 8}, opts, racy(target))
+		e := newEngine(campaign.Env{ReferenceKind: refkind.OtherBuild, Parallel: 8}, opts, racy(target))
 		e.reference = racy(reference)
 		return groupsOf(t.Context(), t, e)[0].Outcome() == outcome.Different
 	})
@@ -177,7 +178,7 @@ func TestWhatACampaignPublishes(t *testing.T) {
 		var out strings.Builder
 		opts := campaign.Options{Execs: 1, Dir: t.TempDir(), Out: &out, Target: oracle.Identity{How: oracle.Bundled}}
 		if row.reference != nil {
-			opts.Triage = triage.Options{Oracle: faketest.New(nil), OnlyNew: true}
+			opts.Triage = triage.Options{Oracle: faketest.New(nil), ReferenceKind: refkind.OtherBuild}
 		}
 		sum, err := campaign.Run(t.Context(), e, opts)
 		if err = errors.Join(err, sum.OmitShipped()); err != nil {

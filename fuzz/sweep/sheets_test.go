@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/tests/casetest"
@@ -49,7 +50,7 @@ func TestSheetWithoutTimeIsCounted(t *testing.T) {
 	}
 	reference, target := build(1000), build(5000)
 	e, _, err := sweep.New(t.Context(), campaign.Env{
-		Oracle: reference, Target: target, OnlyNew: true, Corpus: []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\nok\n")},
+		Oracle: reference, Target: target, ReferenceKind: refkind.OtherBuild, Corpus: []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\nok\n")},
 		Quirks: fuzztest.Quirks(t),
 	})
 	if err != nil {
@@ -64,7 +65,7 @@ func TestSheetWithoutTimeIsCounted(t *testing.T) {
 	var out strings.Builder
 	sum, err := campaign.Run(t.Context(), e, campaign.Options{
 		Seed: 1, Execs: 1, Duration: 10 * time.Second, SetUp: time.Minute, Dir: t.TempDir(), Out: &out, Every: time.Hour,
-		Triage: triage.Options{Oracle: reference, Target: target, OnlyNew: true},
+		Triage: triage.Options{Oracle: reference, Target: target, ReferenceKind: refkind.OtherBuild},
 	})
 	if err != nil || started.Load() > 0 || len(sum.Findings) > 0 || !sum.Outcomes.Has(outcome.Stopped) {
 		t.Fatalf("%d servers were started for sheets, %v\n%s", started.Load(), err, &out)
@@ -89,7 +90,7 @@ func TestSweepCoversPairs(t *testing.T) {
 		return slices.Contains(spec.Directives, [2]string{"one", "yes"}) && slices.Contains(spec.Directives, [2]string{"three", "no"})
 	})
 	e, _, err := sweep.New(t.Context(), campaign.Env{
-		Oracle: reference, Target: target, OnlyNew: true, Corpus: []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\nok\n")},
+		Oracle: reference, Target: target, ReferenceKind: refkind.OtherBuild, Corpus: []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\nok\n")},
 		Quirks: fuzztest.Quirks(t),
 	})
 	if err != nil {
@@ -98,7 +99,7 @@ func TestSweepCoversPairs(t *testing.T) {
 	e.DrawFrom(m, feature.Server{})
 	var out strings.Builder
 	sum, err := campaign.Run(t.Context(), e, campaign.Options{
-		Seed: 1, Execs: 2, Dir: t.TempDir(), Out: &out, Every: time.Hour, Triage: triage.Options{Oracle: reference, Target: target, OnlyNew: true},
+		Seed: 1, Execs: 2, Dir: t.TempDir(), Out: &out, Every: time.Hour, Triage: triage.Options{Oracle: reference, Target: target, ReferenceKind: refkind.OtherBuild},
 	})
 	if err != nil || sum.ExitCode != outcome.ExitDifferent || len(sum.Findings) != 1 || !sum.Outcomes.Has(outcome.Varies) {
 		t.Fatalf("%v\n%s", err, &out)

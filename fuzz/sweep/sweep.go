@@ -165,4 +165,6 @@ func Variant(c *scenario.Case, names ...string) (*scenario.Case, error) {
 	return verb.Validate(v.c)
 }
 
-func (e *Engine) referenceKind() refkind.Kind { return refkind.OfFuzzer(e.env.Oracle, e.env.OnlyNew) }
+func (e *Engine) referenceKind() refkind.Kind {
+	return e.env.ReferenceKind.ForFuzzer(e.env.Oracle != nil)
+}

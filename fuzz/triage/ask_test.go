@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
@@ -39,7 +40,7 @@ func TestInheritedCrashCostsOneRun(t *testing.T) {
 func TestFixedCrashHidesNoNewOne(t *testing.T) {
 	t.Parallel()
 	tri := newTriage(t, map[string]string{"GET FOO": "die"}, map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"},
-		func(o *triage.Options) { o.OnlyNew = true })
+		func(o *triage.Options) { o.ReferenceKind = refkind.OtherBuild })
 	add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo", "a PING"), Kind: causekey.OracleCrash, Note: "gone"})
 	if got := outcomesOf(tri); !slices.Equal(got, []outcome.Outcome{outcome.Different, outcome.Fixed}) {
 		t.Errorf("the outcomes are %v", got)
@@ -85,7 +86,7 @@ func TestCorruptionOfBothBuilds(t *testing.T) {
 			t.Parallel()
 			c := triage.Candidate{Case: steps("node a", "a PING"), Kind: causekey.TargetCrash, Note: "gone"}
 			c.Case.Header.TargetOnly = true
-			tri := newTriage(t, map[string]string{"PING": sides[0]}, map[string]string{"PING": sides[1]}, func(o *triage.Options) { o.OnlyNew = true })
+			tri := newTriage(t, map[string]string{"PING": sides[0]}, map[string]string{"PING": sides[1]}, func(o *triage.Options) { o.ReferenceKind = refkind.OtherBuild })
 			if g := add(t, tri, c); g.Outcome() != want {
 				t.Errorf("%+v", g)
 			}
@@ -101,7 +102,7 @@ func TestNewCrashBesideOldCorruption(t *testing.T) {
 			t.Parallel()
 			c := triage.Candidate{Case: steps("node a", "a GET foo", "a GET bar"), Kind: causekey.TargetCrash, Note: "gone"}
 			c.Case.Header.TargetOnly = true
-			tri := newTriage(t, map[string]string{"GET FOO": "segv"}, map[string]string{"GET BAR": "die"}, func(o *triage.Options) { o.OnlyNew = true })
+			tri := newTriage(t, map[string]string{"GET FOO": "segv"}, map[string]string{"GET BAR": "die"}, func(o *triage.Options) { o.ReferenceKind = refkind.OtherBuild })
 			if !reduces {
 				tri.StopReducing()
 			}
@@ -115,7 +116,7 @@ func TestNewCrashBesideOldCorruption(t *testing.T) {
 // A crash under another name is reduced once. Each later hit costs one round of reruns on each side, and is not saved again.
 func TestRenamedCrashIsReducedOnce(t *testing.T) {
 	t.Parallel()
-	tri := newTriage(t, map[string]string{"GET FOO": "die"}, map[string]string{"GET FOO": "segv"}, func(o *triage.Options) { o.OnlyNew = true })
+	tri := newTriage(t, map[string]string{"GET FOO": "die"}, map[string]string{"GET FOO": "segv"}, func(o *triage.Options) { o.ReferenceKind = refkind.OtherBuild })
 	for i, before := range []string{"a PING", "a CLUSTER RESET", "a CLUSTER BUMPEPOCH"} {
 		c, runs := triage.Candidate{Case: steps("node a", before, "a GET foo"), Kind: causekey.TargetCrash, Note: "gone"}, tri.Runs()
 		c.Case.Header.TargetOnly = true

@@ -34,7 +34,7 @@ type Pair struct {
 
 // NewPair takes the sides and their features from cfg. b may be nil, and unrecorded is [Options].Unrecorded.
 func NewPair(cfg runner.Config, b *baseline.Baseline, unrecorded bool) *Pair {
-	cfg.OnlyNew, cfg.Mode, cfg.Proven = true, mode, new(runner.Proven)
+	cfg.ReferenceKind, cfg.Mode, cfg.Proven = refkind.OtherBuild, mode, new(runner.Proven)
 	if unrecorded {
 		cfg.Unrecorded = new(runner.ShownBugs)
 	}
@@ -107,7 +107,7 @@ func (p *Pair) Needs() time.Duration {
 }
 
 func fails(o outcome.Outcome) bool {
-	return o != "" && refkind.OtherBuild.ExitPolicy().Exit(o) != outcome.ExitOK
+	return o != "" && outcome.PolicyFor(refkind.OtherBuild).Exit(o) != outcome.ExitOK
 }
 
 func (p *Pair) seeded(seed uint64) runner.Config {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 func sourceOf(q *Queue, workers int) *Source {
@@ -101,7 +102,7 @@ func TestSearchGoesOnBesideAShortLine(t *testing.T) {
 		"a long line":           {inLine: workers + 1, waits: true},
 		"a deadline":            {inLine: 1, until: deadline, waits: true},
 		"a night":               {inLine: workers, until: deadline, opts: Options{Bugs: night}},
-		"a night of two builds": {inLine: 1, until: deadline, opts: Options{Bugs: night, OnlyNew: true}, waits: true},
+		"a night of two builds": {inLine: 1, until: deadline, opts: Options{Bugs: night, ReferenceKind: refkind.OtherBuild}, waits: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := NewQueue().NewSource(New(row.opts), Limits{Workers: workers, Episodes: 1, ReduceUntil: row.until})

@@ -51,7 +51,7 @@ func (j *job) inputReference() refkind.Kind {
 	if !j.format.Reference.IsLive() {
 		return j.format.Reference
 	}
-	return refkind.OfLive(j.reference == refkind.OtherBuild)
+	return j.reference.ForFuzzer(true)
 }
 
 // classOfKind returns the class under which package confirm looks up a cause in a case, such as a difference or a failure of the

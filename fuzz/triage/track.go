@@ -61,7 +61,7 @@ func (t *Triage) onlyLists(k cause.Kind) bool { return t.opts.FailuresOnly && k 
 
 // counts reports whether a group fails the campaign, because it is a confirmed failure or difference of the target.
 func (t *Triage) counts(g *Finding) bool {
-	return t.reference.ExitPolicy().Exit(g.Outcome()) == outcome.ExitDifferent && !g.Kind.OfOracle()
+	return outcome.PolicyFor(t.reference).Exit(g.Outcome()) == outcome.ExitDifferent && !g.Kind.OfOracle()
 }
 
 // track gives a group its bug report ([Finding].Page), and with --bugs files its bug in the collection, unless that is done already. A hit of an open

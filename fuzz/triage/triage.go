@@ -104,8 +104,8 @@ type Options struct {
 	Oracle, Target oracle.Driver
 	// Probed is what the target lacks. It is nil if it lacks nothing.
 	Probed *runner.Probed
-	// OnlyNew says that failures of the reference do not count, so that no time is spent on confirming and reducing them.
-	OnlyNew bool
+	// If ReferenceKind is another build, its failures do not count, and no time is spent on confirming and reducing them.
+	ReferenceKind refkind.Kind
 	// Unrecorded is set if the reference is not one of the builds that were recorded. The table of known bugs then names its failures, but excuses
 	// none without a run.
 	Unrecorded bool
@@ -177,7 +177,7 @@ func New(opts Options) *Triage {
 	opts.Times = cmp.Or(opts.Times, confirm.UsualRound)
 	t := &Triage{
 		opts: opts, budget: opts.ReduceBudget, register: register.Of(opts.Oracle, opts.Target), bugs: cmp.Or(opts.Bugs, new(tracker.Collection)),
-		reference: refkind.OfFuzzer(opts.Oracle, opts.OnlyNew), byKey: map[string]*Finding{}, hits: map[*Finding]map[int]int{}, saved: map[*Finding]Finding{},
+		reference: opts.ReferenceKind.ForFuzzer(opts.Oracle != nil), byKey: map[string]*Finding{}, hits: map[*Finding]map[int]int{}, saved: map[*Finding]Finding{},
 	}
 	t.running, t.stop = context.WithCancel(context.Background())
 	t.reducing, t.stopReducing = context.WithCancel(t.running)

@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -421,9 +422,11 @@ func TestCrashWithoutTimeForRerunsInACollection(t *testing.T) {
 				<-ctx.Done()
 			}
 		})
-		tri = newTriage(t, nil, nil, func(o *triage.Options) { o.Target, o.Parallel, o.OnlyNew, o.Bugs = target, 1, onlyNew, bugs })
+		tri = newTriage(t, nil, nil, func(o *triage.Options) {
+			o.Target, o.Parallel, o.ReferenceKind, o.Bugs = target, 1, refkind.OfLive(onlyNew), bugs
+		})
 		g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo"), Kind: causekey.TargetCrash, Note: "GET"})
-		exit := outcome.Policy{OnlyNew: onlyNew, KeepsUnclear: true}.Exit(g.Outcome())
+		exit := outcome.Policy{ReferenceKind: refkind.OfLive(onlyNew), KeepsUnclear: true}.Exit(g.Outcome())
 		if news := bugs.News(); exit != want.exit || !strings.HasPrefix(news.Headline(), fmt.Sprint(want.filed, " new")) {
 			t.Errorf("only new is %t: exit code %d, %s: %+v", onlyNew, exit, news.Headline(), g)
 		}

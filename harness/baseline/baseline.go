@@ -45,8 +45,8 @@ type Baseline struct {
 
 	recorded          witness.References // of the built-in lists in use
 	target, reference oracle.Identity
-	// referenceKind is another build after [Baseline.OnlyNew]. A baseline treats all other kinds alike.
-	referenceKind refkind.Kind
+	// If ReferenceKind is another build, the fix of a known bug needs no entry. A baseline treats all other kinds alike.
+	ReferenceKind refkind.Kind
 
 	mu      sync.Mutex   // guards what follows
 	added   []Difference // the findings of a fuzz campaign
@@ -141,7 +141,7 @@ func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.S
 		if kind := cause.Kind(v.Kind); kind == causekey.Divergence || kind == cause.Invariant {
 			found[i] = b.AcceptCause(c, v)
 		}
-		if v := &found[i]; b.referenceKind == refkind.OtherBuild && v.Outcome == outcome.FixedAnswer {
+		if v := &found[i]; b.ReferenceKind == refkind.OtherBuild && v.Outcome == outcome.FixedAnswer {
 			v.Known = "fixed: " + v.Bug
 		}
 	}
@@ -158,9 +158,6 @@ func (b *Baseline) ListsAll(c *scenario.Case, res *verdict.Result, step *verdict
 	})
 }
 
-// OnlyNew says that the sides are two builds. The fix of a known bug then needs no entry.
-func (b *Baseline) OnlyNew() { b.referenceKind = refkind.OtherBuild }
-
 // AcceptCause returns a cause of a case with the reason why it is accepted, if it is. A run that updates a baseline accepts what is new.
 func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause {
 	v.Key = cause.Stable(v.Key)
@@ -168,7 +165,7 @@ func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause 
 	v.Known, v.Ends = b.AcceptHit(HitOf(v, c.Name()))
 	v.Known, v.Ends = cmp.Or(v.Known, recorded.Known), v.Ends || recorded.Ends
 	learns := b.file != "" || b.offers
-	excused := v.Outcome != "" && b.referenceKind == refkind.OtherBuild // between two builds, such a difference passes without an entry
+	excused := v.Outcome != "" && b.ReferenceKind == refkind.OtherBuild // between two builds, such a difference passes without an entry
 	if v.Known != "" {
 		v.Outcome = ""
 	} else if learns && !excused {

@@ -69,7 +69,7 @@ func (b *Baseline) remarkOn(bug *bugs.Bug, c *scenario.Case, step *verdict.Step)
 	}
 	expected := c.StepList()[number-1].Original()
 	has := bug.ReleaseOf(b.reference)
-	if b.referenceKind == refkind.OtherBuild { // the answer says whether one of two builds has the bug, and only in a step that the table names
+	if b.ReferenceKind == refkind.OtherBuild { // the answer says whether one of two builds has the bug, and only in a step that the table names
 		has = ""
 		for _, r := range all.WithRedis(c) {
 			if lines, ok := r.Answer(number, expected); ok && slices.Contains(steps, number) && compare.SameDespiteDialect(lines, step.Want) {

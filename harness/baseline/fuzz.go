@@ -21,7 +21,7 @@ func (b *Baseline) BindForFuzzing(id oracle.Identity) {
 		case named >= 0 && !againstRedis:
 			b.lists = slices.Delete(b.lists, named, named+1)
 		case named >= 0 || !againstRedis:
-		case b.referenceKind == refkind.OtherBuild: // no version decides between two builds
+		case b.ReferenceKind == refkind.OtherBuild: // no version decides between two builds
 		case len(d.Entries) > 0 && d.Covers(id.Product, id.Version):
 			b.lists = append(b.lists, d)
 		}

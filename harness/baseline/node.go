@@ -74,7 +74,7 @@ func entriesOf(bug *bugs.Bug) (text []byte) {
 // StaleOfNode describes the stale entries in the built-in baselines for the bundled node. Those baselines are about the recorded release. Any other
 // reference may have the same fixes as the node, so a run against such a reference shows no stale entries.
 func (b *Baseline) StaleOfNode(fullRun bool) []string {
-	if b.referenceKind == refkind.OtherBuild || b.reference.Product != "" && !b.reference.SameRelease(oracle.RecordedRelease()) {
+	if b.ReferenceKind == refkind.OtherBuild || b.reference.Product != "" && !b.reference.SameRelease(oracle.RecordedRelease()) {
 		return nil
 	}
 	stale := b.Stale(b.ofNode, fullRun)

@@ -29,7 +29,7 @@ func (b *Baseline) openRecorded(list *Differences) error {
 // AllowsUnrecorded reports whether a built-in list lets the target answer like another server than the reference. Nothing says what that server
 // would show in a snapshot, or answer to the packet matrix in a campaign, so those are left out and counted. b may be nil.
 func (b *Baseline) AllowsUnrecorded() bool {
-	if b == nil || b.referenceKind == refkind.OtherBuild {
+	if b == nil || b.ReferenceKind == refkind.OtherBuild {
 		return false
 	}
 	return slices.ContainsFunc(b.lists, func(d *Differences) bool {

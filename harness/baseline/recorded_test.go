@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -148,7 +149,7 @@ func TestUnaskedList(t *testing.T) {
 			t.Fatal(err)
 		}
 		if onlyNew {
-			b.OnlyNew()
+			b.ReferenceKind = refkind.OtherBuild
 		}
 		if b.BindForFuzzing(oracle.ParseShort(target)); b.AllowsUnrecorded() {
 			t.Errorf("%s has no snapshots", target)
@@ -187,7 +188,7 @@ func TestNamedList(t *testing.T) {
 			t.Fatal(err)
 		}
 		if row.twoBuilds {
-			b.OnlyNew()
+			b.ReferenceKind = refkind.OtherBuild
 		}
 		b.Against(oracle.ParseShort(row.reference))
 		if got := b.AllowsUnrecorded(); got != row.want {

@@ -39,7 +39,7 @@ func (s *Summary) BetweenReleases() bool {
 	if !s.Live || s.Oracle == nil || s.Target == nil || s.Command == "control" || lacks {
 		return false
 	}
-	return refkind.OfStored(s.Oracle, s.Policy) == refkind.OtherBuild || s.Oracle.Product == s.Target.Product
+	return s.Policy.ReferenceKind == refkind.OtherBuild || s.Oracle.Product == s.Target.Product
 }
 
 // many is the most commands, or cases, that an entry lists or distinguishes one by one.

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -87,15 +88,15 @@ func Merge(dirs []string, opts Options, extra func(*Summary)) (dir string, s *Su
 	newest := shards[0]
 	opts.Command, opts.Seed = newest.Command, 0
 	opts.Target, opts.Recorded = newest.Target, strings.TrimPrefix(newest.Witness, "recorded ")
-	onlyNew := true // one shard's switch must not loosen the gate of another
+	ofAll := refkind.OtherBuild // one shard's switch must not loosen the gate of another
 	for _, sh := range shards {
-		onlyNew = onlyNew && sh.Policy.OnlyNew
+		ofAll = min(ofAll, sh.Policy.ReferenceKind)
 		opts.Policy.FailFlaky = opts.Policy.FailFlaky || sh.Policy.FailFlaky
 		if opts.Oracle == nil {
 			opts.Oracle = sh.Oracle
 		}
 	}
-	opts.Policy.OnlyNew = opts.Policy.OnlyNew || onlyNew
+	opts.Policy.ReferenceKind = max(opts.Policy.ReferenceKind, ofAll)
 	r, err := Create(opts)
 	if err != nil {
 		return "", nil, err

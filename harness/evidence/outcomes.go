@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // outcomes adds up the outcomes of the cases.
@@ -39,7 +40,10 @@ func (s *Summary) CountStopped(steps int) {
 // forgive makes a case known that fails only for what the policy lets pass, and reports whether it did. It keeps only the causes that a
 // baseline accepts, or is about to.
 func (c *CaseEntry) forgive(p outcome.Policy) bool {
-	if code := c.outcomes().ExitCode(p); !p.OnlyNew || !c.Bad() || code == outcome.ExitDifferent || code == outcome.ExitInconclusive {
+	if p.ReferenceKind != refkind.OtherBuild || !c.Bad() {
+		return false
+	}
+	if code := c.outcomes().ExitCode(p); code == outcome.ExitDifferent || code == outcome.ExitInconclusive {
 		return false
 	}
 	c.Verdict, c.NotRun, c.FailsAsNotRun = verdict.Known, false, false

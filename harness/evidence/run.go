@@ -150,7 +150,7 @@ func meaning(o Options) string {
 	switch {
 	case o.Command == "control":
 		return "A second reference acts as the target, so any difference is a bug in the harness or the case."
-	case refkind.OfStored(o.Oracle, o.Policy) == refkind.OtherBuild && o.Oracle != nil:
+	case o.Policy.ReferenceKind == refkind.OtherBuild && o.Oracle != nil:
 		return fmt.Sprintf("%s against %s, both live.", target, o.Oracle.Short())
 	case o.Oracle == nil:
 		return fmt.Sprintf("%s against recorded answers (%s), without a live reference.", target, referenceName(o))

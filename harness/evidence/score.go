@@ -88,4 +88,3 @@ func (s *Score) add(c *CaseEntry) {
 		s.Failed++
 	}
 }
-

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // DefaultRetries is how often a case that did not pass is retried, unless the user says otherwise.
@@ -60,7 +61,9 @@ type Options struct {
 
 // Policy returns the options that affect the exit code.
 func (o Options) Policy() outcome.Policy {
-	return outcome.Policy{OnlyNew: o.New, FailFlaky: o.FailFlaky}
+	p := outcome.PolicyFor(refkind.OfLive(o.New))
+	p.FailFlaky = o.FailFlaky
+	return p
 }
 
 // Gate applies one set of [Options], with their baselines, to one kind of target.
@@ -76,9 +79,7 @@ func New(o Options) (*Gate, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.New {
-		b.OnlyNew()
-	}
+	b.ReferenceKind = refkind.OfLive(o.New)
 	return &Gate{Baseline: b, opts: o}, nil
 }
 

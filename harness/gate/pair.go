@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -93,7 +94,7 @@ func (s *Suite) closestRecording(ctx context.Context) (*witness.Set, error) {
 		return nil, err
 	}
 	c := list[0]
-	res := runner.Run(ctx, c, runner.Config{Oracle: s.Oracle, Probed: s.Probed, OnlyNew: true, Mode: verdict.Strict, SkipEnd: true})
+	res := runner.Run(ctx, c, runner.Config{Oracle: s.Oracle, Probed: s.Probed, ReferenceKind: refkind.OtherBuild, Mode: verdict.Strict, SkipEnd: true})
 	return slices.MinFunc(append(witness.References{nil}, sets...), func(a, b *witness.Set) int {
 		return cmp.Compare(a.Distance(c, res), b.Distance(c, res))
 	}), nil

@@ -92,7 +92,7 @@ func (s *Suite) failsHere(b *bugs.Bug) string {
 func (s *Suite) nameKnownFault(r *verdict.Result) {
 	b, ruling := s.knownFaultOf(r), r.Ruling()
 	if b == nil || s.ReferenceKind() == refkind.OtherBuild || ruling != outcome.Inherited && ruling != outcome.Fixed ||
-		r.Counts().ExitCode(refkind.OtherBuild.ExitPolicy()) != outcome.ExitOK {
+		r.Counts().ExitCode(outcome.PolicyFor(refkind.OtherBuild)) != outcome.ExitOK {
 		return
 	}
 	r.Steps = slices.DeleteFunc(r.Steps, func(st verdict.Step) bool { return st.Outcome == ruling })

@@ -133,7 +133,9 @@ func (s *Suite) bindForFuzzing() {
 func (s *Suite) Context(ctx context.Context) context.Context { return feature.With(ctx, &s.probes) }
 
 // ReferenceKind says whether the reference is a recording, a trusted live server, or another build (--new).
-func (s *Suite) ReferenceKind() refkind.Kind { return refkind.Of(s.Oracle, s.opts.New) }
+func (s *Suite) ReferenceKind() refkind.Kind {
+	return refkind.OfLive(s.opts.New).ForCases(s.Oracle != nil)
+}
 
 // Slowdown is how many times longer than usual the suite waits for its servers.
 func (s *Suite) Slowdown() int {
@@ -276,7 +278,7 @@ func (s *Suite) config(r Run) runner.Config {
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
 		Causes: s.causesWith(r.Added), Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
 		ReferenceLacks: s.referenceLacks, Snapshot: !s.Baseline.AllowsUnrecorded(), Listed: s.Baseline.ListsAll,
-		OnlyNew: s.opts.New,
+		ReferenceKind: s.ReferenceKind(),
 		Beyond: func(c *scenario.Case) (string, outcome.Outcome) {
 			if why, reason := s.beyondReference(c); why != "" || !r.SkipSlow || s.ReferenceKind() == refkind.OtherBuild {
 				return why, reason

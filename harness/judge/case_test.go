@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // lossyRun returns a run of a case with one step, in which each side may have lost a write.
@@ -48,7 +49,7 @@ func TestLostWriteOfTwoBuilds(t *testing.T) {
 			}}
 			res := c.Decide(t.Context(), run(t.Context()))
 			rates := fmt.Sprintf("in %d of %d runs of the target, and %d of %[2]d of the reference", tc.rates[0], tc.rates[2], tc.rates[1])
-			exit := res.Counts().ExitCode(outcome.Policy{OnlyNew: true})
+			exit := res.Counts().ExitCode(outcome.Policy{ReferenceKind: refkind.OtherBuild})
 			if exit != tc.exit || res.Again == nil || res.Again.Rates != rates {
 				t.Errorf("exit code %d after %+v, want %d and a loss %s", exit, res.Again, tc.exit, rates)
 			}

@@ -108,7 +108,7 @@ func (t Trial) enter(r register.Register, input string) {
 // Enter notes in the run's register of failures that the target's failure with the signature s has its final outcome. Otherwise it would be judged
 // again at the end of the run, as a failure that no case has reported.
 func Enter(r register.Register, s failure.Signature, o outcome.Outcome) {
-	if o == outcome.Accepted || refkind.OtherBuild.ExitPolicy().Exit(o) != outcome.ExitOK {
+	if o == outcome.Accepted || outcome.PolicyFor(refkind.OtherBuild).Exit(o) != outcome.ExitOK {
 		r.Report(s)
 	} else {
 		r.Excuse(s)

@@ -54,7 +54,7 @@ func additionLines(s *evidence.Summary, quote func(string) string) (lines []stri
 	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
 		lines = append(lines, fmt.Sprintf("%s: %s.", plural.Of(len(byKind[kind]), "new "+kind), strings.Join(firstItems(byKind[kind], maxAlso, quote), ", ")))
 	}
-	if fails && refkind.OfStored(s.Oracle, s.Policy) == refkind.OtherBuild {
+	if fails && s.Policy.ReferenceKind == refkind.OtherBuild {
 		lines = append(lines, quote("--allow-additions")+" lets new commands, directives and fields pass.")
 	}
 	return lines

@@ -28,7 +28,7 @@ func obstacle(s *evidence.Summary) string {
 	if s.Campaign != nil {
 		return ""
 	}
-	if refkind.OfStored(s.Oracle, s.Policy) != refkind.OtherBuild || !stops && 2*lostIn(s.Outcomes) <= s.Outcomes.Steps.Total() {
+	if s.Policy.ReferenceKind != refkind.OtherBuild || !stops && 2*lostIn(s.Outcomes) <= s.Outcomes.Steps.Total() {
 		return ""
 	}
 	advice := map[*evidence.CaseEntry]string{}

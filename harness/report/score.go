@@ -59,7 +59,7 @@ func toImplement(sum *evidence.Summary, cause string) string {
 
 // printsScore reports whether the text of a result has a table of profiles. The table says little about two builds, so with --new it takes -v.
 func printsScore(s *evidence.Summary, opts Options) bool {
-	return scored(s) && (refkind.OfStored(s.Oracle, s.Policy) != refkind.OtherBuild || opts.Verbose)
+	return scored(s) && (s.Policy.ReferenceKind != refkind.OtherBuild || opts.Verbose)
 }
 
 // withoutProfile returns the cases that count for no profile, such as the results that stand for a gate's episodes.

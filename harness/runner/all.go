@@ -6,7 +6,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/suite"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // Events are callbacks for a suite's progress. They are called one at a time, and any may be nil.
@@ -33,7 +32,7 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 		ev.Started, ev.Finished = counters.started, counters.finished
 	}
 	results := suite.Run(ctx, cases, suite.Config{
-		Play: attempt, Equip: cfg.equip, OnlyNew: cfg.referenceKind() == refkind.OtherBuild, Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again,
+		Play: attempt, Equip: cfg.equip, ReferenceKind: cfg.referenceKind(), Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again,
 		FailFast: cfg.FailFast, Events: suite.Events(ev),
 	})
 	if counters != nil {

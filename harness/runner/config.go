@@ -82,9 +82,9 @@ type Config struct {
 	Lie *liar.Fault
 	// Snapshot compares the facts of all nodes after the last step. It needs a live reference.
 	Snapshot bool
-	// OnlyNew compares two builds with each other, and with nothing else. No version and no recording decides, both sides get the same set-up and
+	// If ReferenceKind is another build, the two are compared with nothing else. No version and no recording decides, both sides get the same set-up and
 	// checks, and a case goes on past a failed step wherever it can. An inherited failure does not stop RunAll.
-	OnlyNew bool
+	ReferenceKind refkind.Kind
 	// SkipEnd skips the end-of-case invariants, which restart every node.
 	SkipEnd bool
 	// Again configures how RunAll retries the cases that did not pass. If it is nil, there are no retries.
@@ -128,12 +128,12 @@ type Proven struct {
 }
 
 // referenceKind returns what the target is compared with. It depends on Oracle, which [Run] sets to nil for a case that needs no live reference.
-func (cfg Config) referenceKind() refkind.Kind { return refkind.Of(cfg.Oracle, cfg.OnlyNew) }
+func (cfg Config) referenceKind() refkind.Kind { return cfg.ReferenceKind.ForCases(cfg.Oracle != nil) }
 
 // against returns cfg for a run that is part of a comparison with the given kind of reference. Even if only one side runs, it must be set up as in
 // that comparison.
 func (cfg Config) against(reference refkind.Kind) Config {
-	cfg.OnlyNew = reference == refkind.OtherBuild
+	cfg.ReferenceKind = reference
 	return cfg
 }
 

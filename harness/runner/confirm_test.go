@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/tests/casetest"
@@ -97,7 +98,7 @@ func TestRulings(t *testing.T) {
 			cfg := runner.Config{Oracle: tc.reference, Target: tc.target, Mode: verdict.Strict, Again: &suite.Retry{Plays: 3}}
 			res := runner.RunAll(t.Context(), []*scenario.Case{c}, cfg, 1, runner.Events{})[0]
 			counts := res.Counts()
-			if !counts.Has(tc.want) || counts.ExitCode(outcome.Policy{}) != tc.plain || counts.ExitCode(outcome.Policy{OnlyNew: true}) != tc.onlyNew {
+			if !counts.Has(tc.want) || counts.ExitCode(outcome.Policy{}) != tc.plain || counts.ExitCode(outcome.Policy{ReferenceKind: refkind.OtherBuild}) != tc.onlyNew {
 				t.Errorf("%s: %s; %+v, want %s and exit codes %d and %d", res.Verdict, res.Cause, counts, tc.want, tc.plain, tc.onlyNew)
 			}
 			if counts.Steps.Total() != 3 || counts.Ends.Total() != 1 {
@@ -127,9 +128,9 @@ func TestCrashInChangingPlaces(t *testing.T) {
 		{crashes("one"), crashes("two"), 0},
 		{living(dies("GET Y", "one")), crashes("one", "two"), 1},
 	} {
-		cfg := runner.Config{Oracle: tc.reference, Target: tc.target, Mode: verdict.Strict, OnlyNew: true, Again: &suite.Retry{Plays: 3}}
+		cfg := runner.Config{Oracle: tc.reference, Target: tc.target, Mode: verdict.Strict, ReferenceKind: refkind.OtherBuild, Again: &suite.Retry{Plays: 3}}
 		res := runner.RunAll(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", twoGets)}, cfg, 1, runner.Events{})[0]
-		if counts := res.Counts(); counts.ExitCode(outcome.Policy{OnlyNew: true}) != tc.exit {
+		if counts := res.Counts(); counts.ExitCode(outcome.Policy{ReferenceKind: refkind.OtherBuild}) != tc.exit {
 			t.Errorf("%s: %s; %+v, want exit code %d", res.Verdict, res.Cause, counts, tc.exit)
 		}
 	}
@@ -156,7 +157,7 @@ func TestFrequentInheritedCrash(t *testing.T) {
 	t.Parallel()
 	const n, repeated = 60, 50
 	target := living(dies("GET X", "renamed"))
-	cfg := runner.Config{Oracle: living(dies("GET X", "one")), Target: target, Mode: verdict.Strict, OnlyNew: true, Again: &suite.Retry{Plays: 3}}
+	cfg := runner.Config{Oracle: living(dies("GET X", "one")), Target: target, Mode: verdict.Strict, ReferenceKind: refkind.OtherBuild, Again: &suite.Retry{Plays: 3}}
 	cfg.Target = register.New().Target.Watch(target)
 	var counts outcome.Counts
 	for _, res := range runner.RunAll(t.Context(), slices.Repeat([]*scenario.Case{casetest.Parse(t, "x.case", twoGets)}, n), cfg, 1, runner.Events{}) {
@@ -189,7 +190,7 @@ func TestCrashDuringTheTrialOfAField(t *testing.T) {
 		return map[string]string{"INFO STATS": "$10\r\na:1\r\nb:" + n + "\r\n\r\n"}
 	}
 	cfg := runner.Config{
-		Oracle: living(stats("1")), Target: living(stats("2"), dies("INFO STATS", "one"), stats("1")), Mode: verdict.Strict, OnlyNew: true,
+		Oracle: living(stats("1")), Target: living(stats("2"), dies("INFO STATS", "one"), stats("1")), Mode: verdict.Strict, ReferenceKind: refkind.OtherBuild,
 		Probed: &runner.Probed{Reference: new(runner.Probed), Fields: new(noise.Fields)}, Again: &suite.Retry{Plays: 3},
 	}
 	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na INFO stats | a\n----\na:1\n")

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
@@ -20,7 +21,7 @@ func TestOldCrashExcusesNoHigherRate(t *testing.T) {
 	reference, failures := living(old, old, old, old, both), register.New()
 	reference.cycle = true
 	cfg := runner.Config{
-		Oracle: failures.Reference.Watch(reference), Target: failures.Target.Watch(living(both)), Mode: verdict.Strict, OnlyNew: true,
+		Oracle: failures.Reference.Watch(reference), Target: failures.Target.Watch(living(both)), Mode: verdict.Strict, ReferenceKind: refkind.OtherBuild,
 	}
 	for i, want := range []outcome.Outcome{outcome.Inherited, outcome.Different} {
 		c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na GET "+"xy"[i:i+1]+"\n----\n$-1\n")

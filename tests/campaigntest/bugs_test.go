@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -47,7 +48,7 @@ func nightWith(t *testing.T, dir string, reference, target *faketest.Driver, met
 	}
 	out := quiet()
 	o := options(t, out)
-	o.Execs, o.Triage = 1, triage.Options{Oracle: reference, Target: target, OnlyNew: true, Bugs: bugs.ForCampaign()}
+	o.Execs, o.Triage = 1, triage.Options{Oracle: reference, Target: target, ReferenceKind: refkind.OtherBuild, Bugs: bugs.ForCampaign()}
 	sum := run(t, found, o)
 	if err := errors.Join(bugs.KeepUnclear(sum), sum.OmitShipped(), bugs.Reported()); err != nil {
 		t.Fatal(err)
@@ -133,7 +134,7 @@ func TestFailuresOnlyListsChangedAnswers(t *testing.T) {
 		dir, o := t.TempDir(), options(t, quiet())
 		bugs, err := tracker.Load(dir)
 		target := faketest.New(map[string]string{"GET FOO": answer})
-		o.Execs, o.Triage = 1, triage.Options{Oracle: dyingOf(), Target: target, OnlyNew: true, FailuresOnly: true, Bugs: bugs}
+		o.Execs, o.Triage = 1, triage.Options{Oracle: dyingOf(), Target: target, ReferenceKind: refkind.OtherBuild, FailuresOnly: true, Bugs: bugs}
 		sum := run(t, finding{{Case: parse(t, getFoo), Kind: causekey.Divergence}}, o)
 		page := string(setuptest.Read(t, filepath.Join(sum.Dir, "summary.md")))
 		if err != nil || sum.ExitCode != want || len(tracker.Folders(dir)) != want || !strings.Contains(page, "GET") {
@@ -190,7 +191,7 @@ func TestFailuresOnlyMissesALostFeature(t *testing.T) {
 		env.Server.Without(feature.Scripts, "it refuses EVAL")
 		out := quiet()
 		o := options(t, out)
-		o.Lacks, o.Triage.OnlyNew, o.Triage.FailuresOnly = env.Lacking(feature.All), true, tc.failuresOnly
+		o.Lacks, o.Triage.ReferenceKind, o.Triage.FailuresOnly = env.Lacking(feature.All), refkind.OtherBuild, tc.failuresOnly
 		sum := run(t, &fake{t: t}, o)
 		if sum.ExitCode != tc.code || sum.Outcomes.Steps[tc.counted] != 1 || !strings.Contains(out.String(), "scripts") {
 			t.Errorf("%+v: exit code %d, %v\n%s", tc, sum.ExitCode, sum.Outcomes, out)
@@ -245,7 +246,7 @@ func TestWrongAnswerStaysOpenOnceTheReferenceHasIt(t *testing.T) {
 	} {
 		bugs, err := tracker.Load(dir)
 		o := options(t, quiet())
-		o.Execs, o.Triage = 1, triage.Options{Oracle: night.reference, Target: night.target, OnlyNew: true, Bugs: bugs}
+		o.Execs, o.Triage = 1, triage.Options{Oracle: night.reference, Target: night.target, ReferenceKind: refkind.OtherBuild, Bugs: bugs}
 		sum := run(t, night.met, o)
 		if err := errors.Join(err, bugs.Reported()); err != nil || sum.Bugs.Headline() != night.want {
 			t.Fatalf("night %d: %s, want %s; %v", i+1, sum.Bugs.Headline(), night.want, err)

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
@@ -36,7 +37,7 @@ func (n nights) run(seed uint64, build string, reference, target oracle.Driver, 
 	o.Seed, o.Execs = seed, 1
 	o.Triage = triage.Options{
 		Oracle: fuzztest.BeforeStart(reference, func(context.Context, int) { asked = true }), Target: target, Times: 1, Parallel: 1,
-		OnlyNew: true, ReduceBudget: time.Nanosecond, Memory: triage.Memory{Build: build, Inherited: known},
+		ReferenceKind: refkind.OtherBuild, ReduceBudget: time.Nanosecond, Memory: triage.Memory{Build: build, Inherited: known},
 	}
 	sum := run(n.t, finding{{Case: c, Kind: causekey.TargetCrash, Note: "gone", Result: res}}, o)
 	if len(sum.Findings) != 1 || sum.Findings[0].Remembered == asked || err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -73,7 +74,7 @@ func TestOnlyWhatIsNewFails(t *testing.T) {
 		for onlyNew, want := range map[bool]int{false: tc.without, true: tc.with} {
 			out := quiet()
 			o := options(t, out)
-			o.Triage.Oracle, o.Triage.Target, o.Triage.OnlyNew = triage.Watch(tc.oracle), triage.Watch(tc.target), onlyNew
+			o.Triage.Oracle, o.Triage.Target, o.Triage.ReferenceKind = triage.Watch(tc.oracle), triage.Watch(tc.target), refkind.OfLive(onlyNew)
 			o.Triage.ReduceBudget, o.UntilFinding, o.Serial = time.Nanosecond, onlyNew, true
 			sum := run(t, &crashing{fake{t: t}}, o)
 			if sum.ExitCode != want || !sum.Outcomes.Has(tc.outcome) || onlyNew && !strings.Contains(out.String(), tc.line) ||
@@ -98,7 +99,7 @@ func TestShippedCrashesAreOmitted(t *testing.T) {
 	for how, public := range map[string]int{"segv": 1, "die": 0} {
 		out := quiet()
 		o, target := options(t, out), faketest.New(map[string]string{"GET FOO": "die", "GET BAR": how})
-		o.Triage.Oracle, o.Triage.Target, o.Triage.OnlyNew = triage.Watch(dying("FOO")), triage.Watch(target), true
+		o.Triage.Oracle, o.Triage.Target, o.Triage.ReferenceKind = triage.Watch(dying("FOO")), triage.Watch(target), refkind.OtherBuild
 		o.Triage.ReduceBudget, o.UntilFinding, o.Serial = time.Nanosecond, true, true
 		sum := run(t, &crashing{fake{t: t}}, o)
 		if err := sum.OmitShipped(); err != nil || sum.ExitCode != outcome.ExitDifferent {
@@ -113,7 +114,7 @@ func TestShippedCrashesAreOmitted(t *testing.T) {
 }
 
 // A crash of the reference alone is inconclusive, unless the merge asks only for what is new. A missing shard proves nothing either way.
-func TestMergeOnlyNew(t *testing.T) {
+func TestMergeOfTwoBuilds(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	var dirs []string
@@ -127,7 +128,7 @@ func TestMergeOnlyNew(t *testing.T) {
 		shards, want int
 		onlyNew      bool
 	}{{2, 2, false}, {2, 0, true}, {1, 3, true}} {
-		sum, _, err := campaign.Merge(dirs[:tc.shards], t.TempDir(), time.Now(), outcome.Policy{OnlyNew: tc.onlyNew})
+		sum, _, err := campaign.Merge(dirs[:tc.shards], t.TempDir(), time.Now(), outcome.Policy{ReferenceKind: refkind.OfLive(tc.onlyNew)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -185,7 +186,7 @@ func TestRareDifferences(t *testing.T) {
 	}{{"GET", true, 0}, {"GET SET", true, 0}, {"GET", false, 2}, {"GET GET", true, 2}, {"GET SET DEL", true, 2}} {
 		out := quiet()
 		o := options(t, out)
-		o.Triage.Target, o.Triage.OnlyNew = faketest.New(nil), tc.onlyNew
+		o.Triage.Target, o.Triage.ReferenceKind = faketest.New(nil), refkind.OfLive(tc.onlyNew)
 		sum := run(t, &seeing{fake{t: t}, strings.Fields(tc.notes)}, o)
 		if sum.ExitCode != tc.want || tc.want == 0 && !strings.Contains(out.String(), "\nunclear ") {
 			t.Errorf("%+v: exit code %d\n%s", tc, sum.ExitCode, out)

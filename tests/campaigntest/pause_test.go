@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 const confirmationTime = 5 * time.Second
@@ -66,7 +67,7 @@ func TestGeneratingPausesWhileTriageIsBehind(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			out := quiet()
 			o := options(t, out)
-			o.Execs, o.Duration, o.Triage.OnlyNew = 0, 3*time.Minute, true
+			o.Execs, o.Duration, o.Triage.ReferenceKind = 0, 3*time.Minute, refkind.OtherBuild
 			sum := run(t, &prolific{distinct: distinct}, o)
 			if took := time.Duration(sum.TookMS) * time.Millisecond; sum.ExitCode != 0 || took < o.Duration || took > o.Duration+2*confirmationTime {
 				t.Errorf("distinct %v: exit code %d after %v\n%s", distinct, sum.ExitCode, took, out)

@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -53,7 +54,7 @@ func TestNoOutputHasAFailureOfTheReference(t *testing.T) {
 				out := quiet()
 				o := options(t, out)
 				o.Triage.Oracle, o.Triage.Target = triage.Watch(faketest.New(tc.answers)), triage.Watch(faketest.New(tc.answers))
-				o.Execs, o.JSON, o.Triage.OnlyNew, o.Triage.ReduceBudget = 1, asJSON, true, time.Nanosecond
+				o.Execs, o.JSON, o.Triage.ReferenceKind, o.Triage.ReduceBudget = 1, asJSON, refkind.OtherBuild, time.Nanosecond
 				sum := run(t, &marking{fake{t: t}, tc.kind}, o)
 				if err := sum.OmitShipped(); err != nil {
 					t.Fatal(err)
@@ -90,7 +91,7 @@ func TestWithheldUnclearFailureIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := options(t, out)
-	o.Execs, o.Triage = 1, triage.Options{Oracle: dyingOf(), Target: dyingOf(), OnlyNew: true, Bugs: collection.ForCampaign()}
+	o.Execs, o.Triage = 1, triage.Options{Oracle: dyingOf(), Target: dyingOf(), ReferenceKind: refkind.OtherBuild, Bugs: collection.ForCampaign()}
 	sum := run(t, &marking{fake{t: t}, causekey.TargetCrash}, o)
 	again := collection.ForCampaign().KeepUnclear("another shard", sum.Findings[0].Dir)
 	if err := errors.Join(again, collection.KeepUnclear(sum), sum.OmitShipped()); err != nil || sum.ExitCode != outcome.ExitOK {

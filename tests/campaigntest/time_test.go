@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // suspect takes a time to be dismissed as noise.
@@ -63,7 +64,7 @@ func TestMaxTimeIsTheTime(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			o, began := options(t, quiet()), time.Now()
-			o.Execs, o.Duration, o.Triage.OnlyNew = 0, 3*time.Minute, true
+			o.Execs, o.Duration, o.Triage.ReferenceKind = 0, 3*time.Minute, refkind.OtherBuild
 			turn := func(ctx context.Context, _ string, o campaign.Options) (*campaign.Summary, error) {
 				return campaign.Run(ctx, lateEngine{suspect(tc.needs)}, o)
 			}
@@ -95,7 +96,7 @@ func (overtimeEngine) Episode(ctx context.Context, _ uint64) (campaign.Stats, []
 func TestEndOfOvertimeIsNoError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := options(t, quiet())
-		o.Execs, o.Duration, o.Triage.OnlyNew = 0, time.Minute, true
+		o.Execs, o.Duration, o.Triage.ReferenceKind = 0, time.Minute, refkind.OtherBuild
 		if sum, err := campaign.Run(t.Context(), overtimeEngine{}, o); err != nil || sum.Partial.Commands != 1 {
 			t.Errorf("%+v, %v", sum, err)
 		}
@@ -117,7 +118,7 @@ func (e *longEpisodeEngine) Episode(ctx context.Context, _ uint64) (campaign.Sta
 func TestReferenceGetsAsLongAsTheTargetInALongFirstEpisode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, began, e := options(t, quiet()), time.Now(), new(longEpisodeEngine)
-		o.Execs, o.Duration, o.Triage.OnlyNew = 0, 5*time.Second, true
+		o.Execs, o.Duration, o.Triage.ReferenceKind = 0, 5*time.Second, refkind.OtherBuild
 		_, err := campaign.Run(t.Context(), e, o)
 		if e.outlastedOvertime.Load() {
 			t.Error("the overtime ended while the episode could still go on")
@@ -168,7 +169,7 @@ func TestSearchMakesRoomForTrials(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			o, began := options(t, quiet()), time.Now()
 			o.Execs, o.Duration, o.Concurrency, o.Patient = 0, time.Minute, 2, tc.patient
-			o.Triage.OnlyNew, o.Triage.Target = true, triage.Watch(o.Triage.Target)
+			o.Triage.ReferenceKind, o.Triage.Target = refkind.OtherBuild, triage.Watch(o.Triage.Target)
 			e := &trying{needs: tc.needs}
 			run(t, e, o)
 			if took := time.Since(began).Round(time.Second); took != tc.took || e.besides.Load() > 0 {
@@ -190,7 +191,7 @@ func TestNoTurnTakesTheTimeOfOthers(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			o, began := options(t, quiet()), time.Now()
-			o.Execs, o.Duration, o.Triage.OnlyNew = 0, tc.duration, true
+			o.Execs, o.Duration, o.Triage.ReferenceKind = 0, tc.duration, refkind.OtherBuild
 			turn := func(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
 				eng, err := campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
 					if name != "a" || o.Resume != "" {
@@ -223,7 +224,7 @@ func TestNoTurnTakesTheTimeOfOthers(t *testing.T) {
 func TestOptionalProbesLeaveTimeForEpisodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := options(t, quiet())
-		o.Execs, o.Duration, o.Triage.OnlyNew = 0, 30*time.Second, true
+		o.Execs, o.Duration, o.Triage.ReferenceKind = 0, 30*time.Second, refkind.OtherBuild
 		turn := func(ctx context.Context, _ string, o campaign.Options) (*campaign.Summary, error) {
 			eng, err := campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
 				endless, cancel := campaign.ForOptionalProbes(ctx)
@@ -247,7 +248,7 @@ func TestOptionalProbesLeaveTimeForEpisodes(t *testing.T) {
 func TestFirstEpisodeOutlastsItsTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := options(t, quiet())
-		o.Execs, o.Duration, o.Triage.OnlyNew = 0, 30*time.Second, true
+		o.Execs, o.Duration, o.Triage.ReferenceKind = 0, 30*time.Second, refkind.OtherBuild
 		turn := func(ctx context.Context, _ string, o campaign.Options) (*campaign.Summary, error) {
 			eng, err := campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
 				probes, cancel := context.WithTimeout(ctx, 26*time.Second) // the first turn may take 27
@@ -310,7 +311,7 @@ func TestTrialOutlastsItsTurn(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			o, began := options(t, quiet()), time.Now()
 			o.Execs, o.Duration = 0, tc.duration
-			o.Triage.OnlyNew, o.Triage.Target = true, triage.Watch(o.Triage.Target)
+			o.Triage.ReferenceKind, o.Triage.Target = refkind.OtherBuild, triage.Watch(o.Triage.Target)
 			first := &reporting{suspect: suspect(tc.needs)}
 			turn := func(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
 				if name == "a" {
@@ -352,7 +353,7 @@ func TestDifferenceIsTriedBesideLaterTurns(t *testing.T) {
 	for needs, want := range map[time.Duration]int{2 * time.Minute: outcome.ExitOK, time.Hour: 2} {
 		synctest.Test(t, func(t *testing.T) {
 			o, began := options(t, quiet()), time.Now()
-			o.Execs, o.Duration, o.Triage.OnlyNew = 0, 3*time.Minute, true
+			o.Execs, o.Duration, o.Triage.ReferenceKind = 0, 3*time.Minute, refkind.OtherBuild
 			turn := func(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
 				if name == "a" {
 					return campaign.Run(ctx, lateDifference{lateEngine{suspect(needs)}}, o)

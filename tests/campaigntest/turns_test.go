@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 )
 
@@ -104,7 +105,7 @@ func TestEngineWithoutASetUp(t *testing.T) {
 		{"compares-nothing quiet", true, 3},
 	} {
 		o := options(t, quiet())
-		o.Duration, o.Triage.OnlyNew = time.Minute, tc.twoBuilds
+		o.Duration, o.Triage.ReferenceKind = time.Minute, refkind.OfLive(tc.twoBuilds)
 		sum, err := (&turns{t: t}).run(o, strings.Fields(tc.engines)...)
 		if err != nil || sum.ExitCode != tc.want || tc.want == 0 && sum.Outcomes.Steps[outcome.Unavailable] != 1 {
 			t.Errorf("%+v: %+v, %v", tc, sum, err)

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/tests/casetest"
@@ -19,7 +20,7 @@ import (
 )
 
 func (p pair) triage() *triage.Triage {
-	return triage.New(triage.Options{Oracle: p.Oracle, Target: p.Target, OnlyNew: true, ReduceBudget: time.Nanosecond})
+	return triage.New(triage.Options{Oracle: p.Oracle, Target: p.Target, ReferenceKind: refkind.OtherBuild, ReduceBudget: time.Nanosecond})
 }
 
 // What fuzz commands sees of two builds, its saved case shows too.
@@ -40,7 +41,7 @@ func TestFindingsOfFuzzCommands(t *testing.T) {
 			}
 			t.Parallel()
 			p := open(t, row.reference, row.target)
-			e := commands.New(commands.Options{Oracle: p.Oracle, Target: p.Target, OnlyNew: true, Commands: 1500, Only: []string{"append", "strlen"}})
+			e := commands.New(commands.Options{Oracle: p.Oracle, Target: p.Target, ReferenceKind: refkind.OtherBuild, Commands: 1500, Only: []string{"append", "strlen"}})
 			_, found, err := setuptest.CloseAtEnd(t, e).Episode(t.Context(), 1)
 			if err != nil || len(found) == 0 {
 				t.Fatalf("%d candidates, %v", len(found), err)

@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/topology"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/tests/casetest"
@@ -131,7 +132,7 @@ func resultOf(out gate.Outcome) (r result) {
 	return r
 }
 
-func (r result) exit() int { return r.ExitCode(outcome.Policy{OnlyNew: true}) }
+func (r result) exit() int { return r.ExitCode(outcome.Policy{ReferenceKind: refkind.OtherBuild}) }
 
 func (r result) String() string {
 	return fmt.Sprintf("exit %d; steps %s; final states %s%s", r.exit(), r.Steps, r.Ends, r.text)

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/tests/casetest"
 	"github.com/slotdiff/slotdiff/tests/ratetest"
 )
@@ -19,7 +20,7 @@ const oneCommand = "node a\n----\nok\n\na SET k v\n----\n+OK\n"
 func TestErrorRatesOfCases(t *testing.T) {
 	c := casetest.Parse(t, "x.case", oneCommand)
 	ratetest.CheckOnServers(t, "SET k v", func(ctx context.Context, _ *testing.T, s ratetest.Sides) bool {
-		cfg := runner.Config{Oracle: s.Reference, Target: s.Target, Mode: verdict.Strict, OnlyNew: true, SkipEnd: true}
+		cfg := runner.Config{Oracle: s.Reference, Target: s.Target, Mode: verdict.Strict, ReferenceKind: refkind.OtherBuild, SkipEnd: true}
 		return runner.Decide(ctx, c, cfg, nil).Counts().Has(outcome.Different)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -56,7 +57,7 @@ func onServers(t *testing.T, reference, target driver, test func(ctx context.Con
 func (s Sides) Blames(ctx context.Context, t *testing.T, found []triage.Candidate) bool {
 	t.Helper()
 	// Runs that overlap would draw their failures in any order.
-	tri := triage.New(triage.Options{Oracle: s.Reference, Target: s.Target, OnlyNew: true, Parallel: 1})
+	tri := triage.New(triage.Options{Oracle: s.Reference, Target: s.Target, ReferenceKind: refkind.OtherBuild, Parallel: 1})
 	for _, c := range found {
 		if _, err := tri.Add(ctx, c); err != nil {
 			t.Fatal(err)

@@ -112,7 +112,7 @@ var importRules = []importRule{
 	},
 	{
 		From: []string{"harness/scenario/contract", "harness/verdict", "internal/textfile", "internal/fallback", "harness/verdict/outcome"}, Exact: true,
-		Ours:   []string{"internal/fallback", "harness/verdict/outcome"},
+		Ours:   []string{"internal/fallback", "harness/verdict/outcome", "harness/verdict/refkind"},
 		Reason: "they are data that every other package of the harness shares",
 	},
 	{

@@ -29,7 +29,7 @@ func outcomes(b *bytes.Buffer) error {
 		for _, r := range outcome.All() {
 			if r.Word == w {
 				fmt.Fprintf(b, "| `%s` | %s | %s | %d | %d | %d |\n", r.Outcome, r.Meaning, r.Kind, r.Exit,
-					refkind.OtherBuild.ExitPolicy().Exit(r.Outcome), outcome.Policy{FailFlaky: true}.Exit(r.Outcome))
+					outcome.PolicyFor(refkind.OtherBuild).Exit(r.Outcome), outcome.Policy{FailFlaky: true}.Exit(r.Outcome))
 			}
 		}
 	}

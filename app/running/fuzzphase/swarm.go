@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/harness/evidence/overview"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 )
@@ -31,7 +32,7 @@ var swarmFuzzer = fuzzer{name: "swarm", results: overview.SwarmResults, slowEpis
 func swarmEnv(p *phase) campaign.Env {
 	s := p.Suite
 	env := campaign.Env{
-		Oracle: s.Oracle, Target: s.Target, OnlyNew: true, Unrecorded: true, Baseline: s.Baseline,
+		Oracle: s.Oracle, Target: s.Target, ReferenceKind: refkind.OtherBuild, Unrecorded: true, Baseline: s.Baseline,
 		Server: s.Probed.Server, Reference: s.Probed.Reference.Server, Hook: s.Probed.Hook, Change: p.Change, Bugs: bugs.InMemory(false).ForCampaign(),
 	}
 	switch runsAlone := env.Hook == "" && env.Reference.Lacks&(feature.Admin|feature.Meet) != 0; {

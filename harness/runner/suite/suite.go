@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/ownbug"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -48,9 +49,9 @@ type Config struct {
 	Play func(ctx context.Context, c *scenario.Case, starts Gate, retry bool) *verdict.Result
 	// Equip, if set, gives the judge the means to run a case on one side alone.
 	Equip func(trial *judge.Case, c *scenario.Case, starts Gate)
-	// OnlyNew is set for two builds. An inherited failure then does not fail the suite. A busy machine slows both alike, so a case that did
+	// If ReferenceKind is another build, an inherited failure does not fail the suite. A busy machine slows both alike, so a case that did
 	// not pass gets its ruling at once, and none is left unconfirmed when the time runs out.
-	OnlyNew bool
+	ReferenceKind refkind.Kind
 	// Drivers start the servers.
 	Drivers Drivers
 	// Parallel is how many cases run at once, at most.
@@ -108,7 +109,7 @@ func Run(ctx context.Context, cases []*scenario.Case, cfg Config) []*verdict.Res
 
 // fails reports whether a result makes the suite fail.
 func (s *suite) fails(r *verdict.Result) bool {
-	return r != nil && r.Counts().ExitCode(outcome.Policy{OnlyNew: s.OnlyNew}) == outcome.ExitDifferent
+	return r != nil && r.Counts().ExitCode(outcome.PolicyFor(s.ReferenceKind)) == outcome.ExitDifferent
 }
 
 // runOnce runs the cases with these indexes, and returns the indexes to retry. With FailFast it stops at the first failure.
@@ -132,11 +133,11 @@ func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 				leave()
 				return
 			}
-			if doubted[i] = !s.OnlyNew && s.Again.applies(res); !doubted[i] {
+			if doubted[i] = s.ReferenceKind != refkind.OtherBuild && s.Again.applies(res); !doubted[i] {
 				res = s.decide(ctx, s.cases[i], res, cmp.Or(s.Again, new(Retry)).Plays)
 			}
 			leave()
-			if s.OnlyNew && ctx.Err() != nil && !s.fails(res) || resources.Short(ctx) != nil {
+			if s.ReferenceKind == refkind.OtherBuild && ctx.Err() != nil && !s.fails(res) || resources.Short(ctx) != nil {
 				return
 			}
 			if s.results[i] = res; doubted[i] {

@@ -1,6 +1,10 @@
 package outcome
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+)
 
 // Between two builds, no single excuse fails a run. Too many of them do.
 const (
@@ -12,7 +16,7 @@ const (
 
 // Doubt says why a run of cases is inconclusive as a whole. It is empty if it is not.
 func (c Counts) Doubt(p Policy) string {
-	if !p.OnlyNew {
+	if p.ReferenceKind != refkind.OtherBuild {
 		return ""
 	}
 	compared, lost := c.Steps.Total()-c.Steps.Of(KindNotCompared), c.Steps[ReferenceStops]

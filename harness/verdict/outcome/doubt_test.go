@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 func TestDoubt(t *testing.T) {
@@ -26,7 +27,7 @@ func TestDoubt(t *testing.T) {
 		"other noise allows no more":   {outcome.Tally{equal: 9, rare: 6, outcome.Varies: 9, outcome.Retried: 9}, 0, unstable, outcome.ExitInconclusive},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, p := outcome.Counts{Steps: row.steps}, outcome.Policy{OnlyNew: true}
+			c, p := outcome.Counts{Steps: row.steps}, outcome.Policy{ReferenceKind: refkind.OtherBuild}
 			c.Ends.Add(rare, row.rareEnds)
 			c.Ends.Add(equal, 1)
 			if got := c.Doubt(p); (got == "") != (row.doubt == "") || !strings.Contains(got, row.doubt) || c.RunExitCode(p) != row.exit {

@@ -1,6 +1,10 @@
 package outcome
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+)
 
 // The exit codes of a run, a campaign or a merge.
 const (
@@ -114,7 +118,7 @@ func (c Counts) ExitCode(p Policy) int {
 	}
 	ask := func(t Tally, keepsUnclear bool) {
 		for o := range t {
-			asked = append(asked, Policy{p.OnlyNew, p.FailFlaky, keepsUnclear}.Exit(o))
+			asked = append(asked, Policy{p.ReferenceKind, p.FailFlaky, keepsUnclear}.Exit(o))
 		}
 	}
 	ask(c.Steps, p.KeepsUnclear && proves) // if nothing was compared, an unclear failure must count
@@ -125,8 +129,8 @@ func (c Counts) ExitCode(p Policy) int {
 
 // Policy holds the user's choices that affect the exit code.
 type Policy struct {
-	// OnlyNew lets inherited and fixed failures pass (--new).
-	OnlyNew bool `json:"new,omitempty"`
+	// ReferenceKind is another build (--new), which lets inherited and fixed failures pass, or zero for any other kind.
+	ReferenceKind refkind.Kind `json:"new,omitempty"`
 	// FailFlaky fails a case or an input that passed only when it was retried.
 	FailFlaky bool `json:"fail_flaky,omitempty"`
 	// KeepsUnclear lets an unclear failure pass if it can wait for a later campaign to confirm it (see [Outcome.Waits]). It is set for a campaign
@@ -134,12 +138,20 @@ type Policy struct {
 	KeepsUnclear bool `json:"keeps_unclear,omitempty"`
 }
 
+// PolicyFor returns the policy for a kind of reference, without further choices.
+func PolicyFor(k refkind.Kind) (p Policy) {
+	if k == refkind.OtherBuild {
+		p.ReferenceKind = k
+	}
+	return p
+}
+
 // Exit returns the exit code that one outcome asks for.
 func (p Policy) Exit(o Outcome) int {
 	switch r := o.Rule(); {
 	case p.FailFlaky && r.FlakyExit != 0:
 		return r.FlakyExit
-	case p.OnlyNew && r.NotNew, p.KeepsUnclear && o.Waits():
+	case p.ReferenceKind == refkind.OtherBuild && r.NotNew, p.KeepsUnclear && o.Waits():
 		return ExitOK
 	default:
 		return r.Exit
@@ -148,9 +160,9 @@ func (p Policy) Exit(o Outcome) int {
 
 // Advice returns a hint for the user if --new would make a failing run pass, and "" otherwise.
 func (c Counts) Advice(p Policy) string {
-	onlyNew := p
-	onlyNew.OnlyNew = true
-	if c.ExitCode(p) == ExitOK || c.ExitCode(onlyNew) != ExitOK {
+	withNew := p
+	withNew.ReferenceKind = refkind.OtherBuild
+	if c.ExitCode(p) == ExitOK || c.ExitCode(withNew) != ExitOK {
 		return ""
 	}
 	return "nothing is new in the target: with --new, the exit code is 0"

@@ -4,12 +4,13 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 func TestExitCodeOfAnEnding(t *testing.T) {
 	ended := func(o outcome.Outcome) *outcome.Counts { return &outcome.Counts{Ends: outcome.Tally{o: 1}} }
 	equal, different, unclear, skipped := ended(outcome.Equal), ended(outcome.Different), ended(outcome.Unconfirmed), ended(outcome.Skipped)
-	manyRare, twoBuilds := &outcome.Counts{Steps: outcome.Tally{outcome.Equal: 99, outcome.Rare: 6}}, outcome.Policy{OnlyNew: true}
+	manyRare, twoBuilds := &outcome.Counts{Steps: outcome.Tally{outcome.Equal: 99, outcome.Rare: 6}}, outcome.Policy{ReferenceKind: refkind.OtherBuild}
 	for name, row := range map[string]struct {
 		ending outcome.Ending
 		want   int

@@ -97,7 +97,7 @@ type Rule struct {
 	Reason string
 	// Exit is the exit code that the outcome asks for by default.
 	Exit int
-	// NotNew is set if it does not fail under [Policy].OnlyNew.
+	// NotNew is set if it does not fail against another build.
 	NotNew bool
 	// FlakyExit replaces Exit under [Policy].FailFlaky, unless it is zero.
 	FlakyExit int

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 func TestExitCode(t *testing.T) {
@@ -26,7 +27,7 @@ func TestExitCode(t *testing.T) {
 		{"wrong once", outcome.Counts{Steps: outcome.Tally{outcome.Equal: 1, outcome.Unconfirmed: 1}}, 2, 2, 1},
 		{"of a later release", outcome.Counts{Steps: outcome.Tally{outcome.Equal: 1, "unheard-of": 1}}, 2, 2, 2},
 	} {
-		for policy, want := range map[outcome.Policy]int{{}: tc.plain, {OnlyNew: true}: tc.onlyNew, {FailFlaky: true}: tc.failFlaky} {
+		for policy, want := range map[outcome.Policy]int{{}: tc.plain, {ReferenceKind: refkind.OtherBuild}: tc.onlyNew, {FailFlaky: true}: tc.failFlaky} {
 			if got := tc.counts.ExitCode(policy); got != want {
 				t.Errorf("%s, %+v: exit code %d, want %d", tc.what, policy, got, want)
 			}

@@ -1,15 +1,12 @@
 // Package refkind says what a target is compared with. The kind of reference decides who may excuse a failure, and how the judge confirms a failure.
 //
-// Released types keep a boolean named OnlyNew. Convert that boolean to a [Kind] where it enters unreleased code: with [Of] for cases, and with
-// [OfFuzzer] for a campaign.
+// Options have a field ReferenceKind. A caller needs to set only [OtherBuild] there, because [Kind.ForCases] and [Kind.ForFuzzer] tell the other
+// kinds apart by whether there is a server.
 package refkind
 
-import (
-	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
-	"github.com/slotdiff/slotdiff/oracle"
-)
+import "strconv"
 
-// Kind says what the target is compared with: nothing, a recording, a trusted server or another build.
+// Kind says what the target is compared with: nothing, a recording, a trusted server or another build. They are in this order.
 type Kind int
 
 const (
@@ -24,40 +21,36 @@ const (
 	OtherBuild
 )
 
-// Of returns the kind of reference for a run of cases. With a nil driver, the reference is the recorded answers of the cases.
-func Of(reference oracle.Driver, onlyNew bool) Kind {
-	if reference == nil && !onlyNew {
-		return Recorded
-	}
-	return OfLive(onlyNew)
-}
+// ForCases returns the kind for a run of cases. Without a server, the reference is the recorded answers of the cases.
+func (k Kind) ForCases(hasServer bool) Kind { return max(k.ForFuzzer(hasServer), Recorded) }
 
-// OfFuzzer returns the kind of reference for generated inputs. Those have no recorded answers, so a nil driver means that there is no reference.
-func OfFuzzer(reference oracle.Driver, onlyNew bool) Kind {
-	if reference == nil && !onlyNew {
+// ForFuzzer returns the kind for generated inputs. Those have no recorded answers, so without a server there is no reference.
+func (k Kind) ForFuzzer(hasServer bool) Kind {
+	if !hasServer && k != OtherBuild {
 		return None
 	}
-	return OfLive(onlyNew)
-}
-
-// OfStored returns the kind of reference that a stored summary records. reference is nil if no live reference has run.
-func OfStored(reference *oracle.Identity, p outcome.Policy) Kind {
-	if reference == nil && !p.OnlyNew {
-		return Recorded
-	}
-	return OfLive(p.OnlyNew)
+	return max(k, Trusted)
 }
 
 // OfLive returns the kind of a reference that is known to be a live server.
-func OfLive(onlyNew bool) Kind {
-	if onlyNew {
+func OfLive(isOtherBuild bool) Kind {
+	if isOtherBuild {
 		return OtherBuild
 	}
 	return Trusted
 }
 
-// ExitPolicy returns the policy that gives outcomes their exit codes. Against another build, inherited and fixed failures pass.
-func (k Kind) ExitPolicy() outcome.Policy { return outcome.Policy{OnlyNew: k == OtherBuild} }
+// MarshalJSON writes the key "new" of a summary, which says only whether the reference is another build.
+func (k Kind) MarshalJSON() ([]byte, error) { return strconv.AppendBool(nil, k == OtherBuild), nil }
+
+// UnmarshalJSON is the inverse of [Kind.MarshalJSON]. It reads false as the zero value.
+func (k *Kind) UnmarshalJSON(text []byte) error {
+	isOtherBuild, err := strconv.ParseBool(string(text))
+	if isOtherBuild {
+		*k = OtherBuild
+	}
+	return err
+}
 
 // IsLive reports whether an input can run on the reference.
 func (k Kind) IsLive() bool { return k == Trusted || k == OtherBuild }
