@@ -30,4 +30,12 @@
 // Episodes are in the dialect of the bus that the probe found.
 //
 // A case writes each packet separately, so a bug that needs two packets in one read does not reproduce from a case.
+//
+// Limits:
+//   - Answers are compared only if the target has Redis's bus, the feature admin, CLUSTER MYID and CLUSTER NODES. On links that the node has opened,
+//     CLUSTER INFO must also count packets.
+//   - Answers are not compared for packets whose effect Redis leaves undefined, or of a dialect that only one side speaks. A few malformed packets
+//     can only be sent in reply to the target.
+//   - If the codec wrongly calls a packet unsafe, only the cases can show the bug. Crashes that depend on the contents of memory can cause false
+//     alarms.
 package bus

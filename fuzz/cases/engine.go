@@ -9,6 +9,9 @@
 // reference, or whose result a timer decides, are held back.
 //
 // Invariant: every mutant is a valid case that the target can run, and equal seeds and corpora give equal mutants.
+//
+// Limit: mutants that announce an invalid address, change the server's directory or would exhaust memory are held back too. Long histories run only
+// in a campaign of 45 seconds or more, or half of that as a turn of slotdiff fuzz.
 package cases
 
 import (

@@ -12,6 +12,13 @@
 // it under another schedule of the campaign.
 //
 // Invariant: two runs that are compared start together, so that they run under the same load.
+//
+// Limits:
+//   - If the reference is slow too, a wait stretches to at most three times its limit. The run is then given up and counted, and the target is
+//     blamed only if it alone is given up again.
+//   - recovery-time and lost-writes compare only rounds with the same failovers on both sides.
+//   - A node with another IP address announces it, and still listens on 127.0.0.1. So no node has to learn an address from a connection.
+//   - The majority for a FAIL is not checked if a node involved was reset, or may have lost its address.
 package cluster
 
 import (

@@ -18,4 +18,12 @@
 // Invariant: what an episode sends never depends on earlier episodes.
 //
 // Confirming, grouping and saving findings is left to package triage, which receives complete cases.
+//
+// Limits:
+//   - It leaves out writes at offsets from 100,000 to 2^32-1, and lexicographic ranges over different scores. With --only, it sends no large values.
+//   - Without puppets, it leaves out the replica role, unassigned slots, slot changes and snapshots. On a single node it tests no redirects. It sets
+//     expiry times in the past only with puppets and DEBUG, and tests blocked clients only if INFO has blocked_clients.
+//   - Of the commands that Redis 8.6 lacks, it leaves out those of modules, those that block or vary, and those without keys that may change the
+//     server.
+//   - It avoids the commands behind a frequent inherited crash, and blocking commands within a pipeline once those have stalled the reference.
 package commands

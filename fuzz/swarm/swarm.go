@@ -4,10 +4,23 @@
 //
 // A reduction first follows the evidence: the failing step, its client and its keys. It then removes events, nodes, kinds of command,
 // single steps and options. Each command that is left becomes the plainest of its class, such as BLPOP for any that blocks, so that one bug
-// ends in one trace.
+// ends in one trace. In virtual time, it tries one candidate at a time, so that it gives the same result on every machine. A finding also gets a
+// repro.case if a case with the same steps fails twice in a row.
 //
 // Invariant: the engine only runs, shrinks and describes traces. Triage decides how often, and who is to blame. input.go, finding.go and shrink.go
 // handle failed checks, and comparison.go handles changed answers.
+//
+// Limits:
+//   - Lost writes are not checked after maxmemory, a shutdown or a hook's promotion, after a kill, a pause or a migration in a cluster of three
+//     shards, or after any two of kill, failover and migration.
+//   - Keys that expire within two minutes, and the idle and delivery times of streams, are not compared. Of a module's key, only the type and the
+//     expiry time are, and of a vector set also the size.
+//   - Clusters and operations that the server refuses are left out and listed. Between two builds, so are those that the reference refuses or fails
+//     without load. With a hook, no replica is promoted while its master is down.
+//   - Replies are not counted after SUBSCRIBE, MONITOR, CLIENT REPLY or a malformed request. A value over the size limit ends an episode's checks.
+//   - Times, rates and sizes of memory in INFO differ only if one build shows zero. Such fields of other replies are not compared.
+//   - In real time, only reruns show that a failure is inherited, so an old crash whose stack varies can add minutes to a gate.
+//   - A run files at most six changed answers, and then only counts them. Each --update-baseline accepts up to 30.
 package swarm
 
 import (

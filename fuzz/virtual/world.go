@@ -12,6 +12,9 @@
 //
 // Invariant: a server or a task runs only inside a method of its [World], and only one runs at a time. The same calls with the same seed therefore
 // get the same bytes, however busy the machine is.
+//
+// Limit: a socket holds about 400 KiB, and no address outside the cluster can be reached. A container that forbids turning off address randomization
+// can make a replay inexact.
 package virtual
 
 import (

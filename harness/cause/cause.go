@@ -3,6 +3,9 @@
 // are removed. harness/verdict/causekey has the grammar of keys.
 //
 // It decides no verdict: that is the runner's job.
+//
+// Limit: differences are grouped by their requests and answers alone. One change can have several causes. Two changes share one if they differ
+// alike, or if one shows only after the input of the other.
 package cause
 
 import (

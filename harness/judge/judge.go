@@ -23,6 +23,14 @@
 // there the target only has to pass every retry. A command that never got its reply is not excused in this way.
 //
 // Invariant: a ruling depends only on its table and its policy, and a run that was cut short counts for neither side.
+//
+// Limits:
+//   - A new crash at the very step of an old one counts as inherited, except in a swarm with --bugs. So may a rare new crash with the stack of an
+//     old one.
+//   - If a fuzzer's input makes the reference crash, hang or send a malformed reply, any irregular crash or hang of the target on that input counts
+//     as inherited.
+//   - Between two builds, a case is repeated at most eight times to get past the steps that end it, and not for an inherited failure that has
+//     already ended 50 runs.
 package judge
 
 import (

@@ -2,6 +2,8 @@
 // can reach none. It needs Linux, and either root or unprivileged user namespaces.
 //
 // It does not decide what runs there.
+//
+// Limit: on macOS there are no namespaces, and cases that need addresses such as 127.0.0.2 are skipped until lo0 has those aliases.
 package netns
 
 import "errors"

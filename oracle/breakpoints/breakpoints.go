@@ -3,6 +3,9 @@
 //
 // The servers that start before [Set.Arm] only report which programs they consist of, and whether a test breakpoint works in them. The servers that
 // start afterward have the breakpoints.
+//
+// Limit: only one program gets breakpoints, and a Go program gets none. A failure that they cause only now and then, or a wrong answer that they
+// cause, counts against the target.
 package breakpoints
 
 import (

@@ -3,6 +3,9 @@
 // The runtimes of gcov, LLVM and Go write their counters only when a program exits. A [Store] therefore reads them from a process's memory
 // and adds them up. Later it starts the program once more, with the sums in place and a main function that returns at once, so that the
 // runtime writes them in its own format. Reading those files is left to the toolchains.
+//
+// Limit: a crash loses its counts, and shared libraries count only in servers that exit by themselves. A forked child counts only if it calls exit.
+// Go's counts say only whether a line ran. Only amd64 is tested, and LLVM only with Rust.
 package counters
 
 import (

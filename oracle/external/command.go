@@ -4,6 +4,11 @@
 // slotdiff empties and resets the servers it tests. So this package rejects an address that is not on loopback, and a server that holds keys or is
 // part of a topology that slotdiff has not made. For a server reached by address it claims only the capabilities that work, so cases that need more are
 // skipped.
+//
+// Limits:
+//   - As the reference, a server at an address gets no input that has crashed the target. fuzz commands varies none of its directives, and sends it
+//     no large values. It gets no live matrix.
+//   - The output of a detached container is not read.
 package external
 
 import (

@@ -1,5 +1,4 @@
 // Command gendocs generates the pages in docs/generated from the registries that they describe.
-// It also writes the table of triage's policy into docs/dev/judge.md.
 // With -run it first runs the cases on the servers of docs/generated/servers.md: all of them, or those named as arguments.
 package main
 
@@ -53,13 +52,11 @@ func main() {
 		"generated/outcomes.md":       outcomes,
 		"generated/misses.md":         misses,
 		"generated/coverage.md":       coverage,
+		"generated/triage.md":         triagePolicy,
 		"generated/imitations.md":     imitations,
 	}
 	if err := pinRecipes(*source); err != nil {
 		fail("ci", err)
-	}
-	if err := insertPolicy(*source); err != nil {
-		fail(judgePage, err)
 	}
 	for name, write := range pages {
 		b := bytes.NewBufferString(generated)

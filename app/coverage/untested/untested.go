@@ -1,4 +1,6 @@
 // Package untested finds what a run says nothing about: the target's code, commands and directives that no case reaches. It runs no case.
+//
+// Limit: a command that only a script calls counts as unused.
 package untested
 
 import (

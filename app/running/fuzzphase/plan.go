@@ -1,6 +1,8 @@
 // Package fuzzphase runs the episodes of fuzz swarm and of fuzz bus in a gate of two builds, during its cases or after them.
 //
 // Invariant: the episodes are numbered, and each shard has a range of them. A run that is stopped says where, so that the next one can go on.
+//
+// Limit: with a limit of fewer than 16,384 open files, the bus waits for the swarm and its trials.
 package fuzzphase
 
 import (

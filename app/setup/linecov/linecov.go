@@ -1,6 +1,16 @@
 // Package linecov turns coverage counters into counts by line, with the toolchains' own programs. It writes them as an lcov file, and finds the changed
 // lines that did not run. For a build without counters, it looks up the changed lines in the program's DWARF line table, and puts breakpoints on them.
 // Collecting the counters and the hits is left to oracle/counters and oracle/breakpoints.
+//
+// Limits:
+//   - An optimizer can make a line count in its neighbor's place, and with -gsplit-dwarf an inlined function gets its neighbor's name.
+//   - A line for which the compiler counts nothing counts as run if the nearest statement of its block ran. Blocks are recognized by their
+//     indentation.
+//   - Code is listed as deleted where a hunk removes more lines of code than it adds. So a check that gives way to as many new lines is not listed,
+//     and joined lines are.
+//   - Changes without code, such as a macro, cannot be judged. Nor can files that were edited after the build, or submodules whose earlier commit is
+//     not fetched.
+//   - The checks of slotdiff count toward the lines that ran.
 package linecov
 
 import (

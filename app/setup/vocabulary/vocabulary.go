@@ -4,6 +4,17 @@
 // The templates of the generated sheets are in sheets.txt, effects.txt and wrong.txt. These sheets need no recorded answers, so they can send commands
 // that only a new server has, and both builds contribute to them alike. If a server lists a command without subcommands or documentation, Redis 8.6's are
 // used. CONFIG GET * leaves out hidden directives, so both builds are also asked for every hyphenated string in their executables.
+//
+// Limits:
+//   - Against a trusted reference, a command that Redis 8.6 lacks is sent only if it has keys and does not block. If its table says that its replies
+//     vary, only errors and types are compared. If they vary all the same, its row is excused.
+//   - A command whose arguments may be addresses or files gets no unusual bytes or large values.
+//   - A count is found only if the server's table has it right before the arguments that it counts, or has the keyword VALUES without it.
+//   - A damaged payload differs from a small value in one place. There are none of modules' types or of functions, and none if neither build starts
+//     with cluster-enabled no. What is dumped afterward is compared by its length and the sum of its bytes.
+//   - Hidden directives are not found if both builds run behind scripts or in containers.
+//   - Random ids of 40 digits, times within the last hour, the order of hash tables and the numbers in measurements such as CLIENT LIST are not
+//     compared. Of LOLWUT, MEMORY DOCTOR, MEMORY MALLOC-STATS and LATENCY HISTOGRAM, only the type of the reply counts.
 package vocabulary
 
 import (

@@ -1,5 +1,5 @@
 // Package confirm is the policy of triage, as one table (table.go). For a [Situation], it has the [Plan] that says who reruns an input, how often,
-// and what confirms its failure. docs/dev/judge.md shows the table.
+// and what confirms its failure. docs/generated/triage.md shows the table.
 //
 // The package runs nothing and rules on nothing. Triage makes the runs of a plan, and package judge applies the plan's test.
 //
@@ -33,7 +33,7 @@ const (
 	Stalled                      // a trace or a schedule on which a server has stalled in virtual time without looping
 	Simulation                   // a schedule in the simulator, which is deterministic
 	ChangedAnswer                // a trace to which two builds give different answers under some seeds only
-	Stray                        // the input of a failure that no engine has reported, such as a crash in a probe
+	Stray                        // the input of a failure that no engine has reported, such as a crash in a probe; an unknown one gets six reruns
 	inputs                       // the number of inputs
 )
 

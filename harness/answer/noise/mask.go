@@ -1,6 +1,9 @@
 // Package noise learns what differs between instances of one server, so that all the rest of an answer can be compared.
 //
 // It runs nothing, and rules on nothing: its callers ask the servers, and package judge decides.
+//
+// Limit: if a field that a step filters out varies on the reference, it is masked in all replies to that command. A change in that field may
+// therefore show in only some runs.
 package noise
 
 import (

@@ -1,6 +1,8 @@
 // Package addition recognizes the differences between two builds that only show a new command, directive or field.
 //
 // A name is new if the builds' own tables say so. An answer alone never makes it so: a field may appear because some behavior has changed.
+//
+// Limit: a field that a newly started node lacks is no addition, nor are the new commands of a server without COMMAND.
 package addition
 
 import (

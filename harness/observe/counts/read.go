@@ -6,6 +6,9 @@
 // Two numbers agree if they are equal, or have grown equally from those of an idle node. Timers and the polls of a wait move some counter
 // in most cases, so a suspect is tried only at the end of the run: in the simplest case that shows it, and in the one with the widest gap.
 // Every third rerun lags, so that what depends on speed varies on the reference too. Equal builds fail at most one trial in 48,620.
+//
+// Limit: a change is missed if it shows only in a case in which a step differs too. INFO's section Server and epochs are no counters, and only a
+// master's 32 busiest slots are compared.
 package counts
 
 import (

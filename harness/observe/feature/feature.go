@@ -1,6 +1,9 @@
 // Package feature names the parts of Redis Cluster that a server may lack, and probes a server for them.
 //
 // Which features a case needs is decided by harness/runner, from the steps of the case.
+//
+// Limit: features are tried on one node, so failover and atomic migration are judged only by the replies to their commands. A feature counts as
+// present even if it has no effect.
 package feature
 
 import (

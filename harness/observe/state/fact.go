@@ -6,6 +6,10 @@
 // The facts come from CLUSTER NODES, SHARDS, SLOTS, LINKS, INFO, SLOT-STATS and COUNT-FAILURE-REPORTS, from INFO and DBSIZE, and from
 // nodes.conf. Ids and offsets differ between any two runs, so their facts only say whether they have changed, or equal the master's. No
 // fact is compared while the reference copies data between its nodes.
+//
+// Limit: a snapshot compares nothing while the reference copies data between its nodes, and no value that the reference has yet to save to
+// nodes.conf. It includes that file only in a case with one real node. The target is not blamed for a random result, such as which replica wins an
+// election.
 package state
 
 import (

@@ -2,6 +2,16 @@
 // answers, and checks the invariants of every node. [Lockstep] is the way in.
 //
 // The package reports what each side answered, and which server failed. Package compare decides what that means.
+//
+// Limits:
+//   - Directives of a case that only tune timers are left out if the server refuses them.
+//   - A step that waits for the effect of a refused command gets three seconds. A wait that has timed out three times with the same answer, and has
+//     never succeeded, may end after three seconds in later cases.
+//   - Between two builds, so may a wait in which both show an unexpected word that three waits have ended with, and any wait of a case in which both
+//     have already waited in vain.
+//   - An invariant that only a replica, a peer or a restart breaks fails every case that has one, even if it is set aside. Of the invariants on
+//     keys, only the first that fails is seen.
+//   - If digests differ, the key can be named only with a live reference.
 package execute
 
 import (

@@ -3,6 +3,9 @@
 //
 // A process belongs to a family if it is in the command's process group, has the node's directory in its environment, works
 // in that directory without a terminal, or descends from a member. The package signals no other process.
+//
+// Limit: a daemon that clears its environment and leaves the node's directory is not found. On macOS, servers outlive a killed slotdiff until its
+// next run.
 package family
 
 import (
