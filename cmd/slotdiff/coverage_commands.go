@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/node/command"
+	"github.com/slotdiff/slotdiff/node/compat"
 )
 
 func coverageCommandsCommand() *cobra.Command {
@@ -52,6 +53,6 @@ func writeCommands(w io.Writer, asJSON bool) error {
 		return err
 	}
 	_, err := fmt.Fprintf(w, "%d commands and subcommands of Redis %s: %d run, %d are refused\n",
-		len(list), command.Version, len(list)-refused, refused)
+		len(list), compat.Version, len(list)-refused, refused)
 	return err
 }

@@ -98,8 +98,7 @@ func Ruled(t judge.Tally, class judge.Class) Finding {
 	return g
 }
 
-// Rule sets the ruling of a group. If the ruling blames neither side, Rule also sets Noise, because older readers of finding.json do not know the
-// field Ruling.
+// Rule sets the ruling of a group. If the ruling blames neither side, Rule also sets Noise, which finding.json shows too.
 func (g *Finding) Rule(o outcome.Outcome) {
 	g.Ruling = o
 	switch o {

@@ -78,7 +78,7 @@ func TestBrokenListings(t *testing.T) {
 		}
 	}
 	s, _ := setOf(t, "ok cases=below | divergence GET: nil | r\n")
-	if reason, _ := s.Accept("divergence GET: nil", "a/b"); reason != "" {
+	if reason, _ := s.AcceptHit(baseline.Hit{Cause: "divergence GET: nil", Case: "a/b"}); reason != "" {
 		t.Error("an entry without cases accepts one")
 	}
 }
@@ -95,7 +95,7 @@ func TestAnyCaseNameSurvivesAnUpdate(t *testing.T) {
 		}
 		text := setuptest.Read(t, file)
 		s, _ := setOf(t, string(text))
-		if reason, _ := s.Accept("c", name); reason == "" || s.Skip(name) == "" || strings.Contains(string(text), "\x1b") ||
+		if reason, _ := s.AcceptHit(baseline.Hit{Cause: "c", Case: name}); reason == "" || s.Skip(name) == "" || strings.Contains(string(text), "\x1b") ||
 			strings.Contains(string(text), "##[") {
 			t.Errorf("%q does not match, or is not escaped, in\n%s", name, text)
 		}

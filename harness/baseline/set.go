@@ -57,11 +57,6 @@ func (s *Set) Disprove(cause string) {
 // SetMode continues with the same server in another mode. No case may be running.
 func (s *Set) SetMode(mode string) { s.mode, s.modes = mode, append(s.modes, mode) }
 
-// Accept returns why a cause is accepted in a case, or "" if it is not, and whether the case ends with it.
-func (s *Set) Accept(cause, name string) (reason string, ends bool) {
-	return s.AcceptHit(Hit{Cause: cause, Case: name})
-}
-
 // AcceptHit is [Set.Accept] for a hit with its fingerprints. The set fills in the server, the mode and the time.
 func (s *Set) AcceptHit(h Hit) (reason string, ends bool) {
 	h.Product, h.Version, h.Mode, h.At, h.onceRedis = s.product, s.version, s.mode, s.now, s.onceRedis

@@ -81,7 +81,7 @@ omit | ext=shardid | x
 		"divergence GET: nil": "reviewed (mine.txt:1)", "divergence SET: nil": "of a hit (not reviewed) (mine.txt:2)", "divergence DEL: nil": "the end (mine.txt:3)",
 		"divergence OLD: nil": "", "divergence OTHER: nil": "", "target-crash signal N": "", "divergence NEW: nil": "", "divergence FUZZ: nil": "",
 	} {
-		reason, ends := s.Accept(cause, "x/y")
+		reason, ends := s.AcceptHit(baseline.Hit{Cause: cause, Case: "x/y"})
 		if reason != want || ends != (cause == "divergence DEL: nil") {
 			t.Errorf("%s: %q, %v", cause, reason, ends)
 		}

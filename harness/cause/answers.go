@@ -40,16 +40,16 @@ func compare(want, got []string) difference {
 		inside = within(want[:i])
 	}
 	switch {
-	case (g == unknown || g == arity) && w != g:
+	case (g == causekey.UnknownCommand || g == arity) && w != g:
 		d.class = g // nothing else about the command can be compared
-	case (w == unknown || w == arity) && w != g:
+	case (w == causekey.UnknownCommand || w == arity) && w != g:
 		d.class = causekey.Instead("an answer", w)
 	case w == classText && g == classText:
 		d.state = true
 		d.class, d.header = textDifference(d.want, d.got)
 		d.class = inside + d.class
 	case w == g:
-		d.class = inside + g + another
+		d.class = inside + g + causekey.Another
 	default:
 		d.class = inside + causekey.Instead(g, w)
 	}
@@ -67,9 +67,6 @@ func within(before []string) string {
 }
 
 const classText = "line"
-
-// unknown is the class of the answer to a command, or a subcommand, that the server does not have.
-const unknown = causekey.UnknownCommand
 
 // arity is the class of the answer to a wrong number of arguments.
 const arity = "-ERR wrong number of arguments"
@@ -141,8 +138,8 @@ func errorClass(text string) string {
 	if strings.HasPrefix(text, arity[1:]) || strings.HasPrefix(text, eitherText) {
 		return arity
 	}
-	if strings.HasPrefix(text, unknown[1:]) || strings.HasPrefix(text, "ERR unknown subcommand") || strings.HasPrefix(text, NotExecuted[1:]) {
-		return unknown
+	if strings.HasPrefix(text, causekey.UnknownCommand[1:]) || strings.HasPrefix(text, "ERR unknown subcommand") || strings.HasPrefix(text, NotExecuted[1:]) {
+		return causekey.UnknownCommand
 	}
 	if before, _, ok := strings.Cut(text, unknownArgument); ok {
 		text = before + unknownArgument

@@ -31,8 +31,8 @@ func partsOfPieces(command string, pieces []piece) (parts []causekey.Divergent) 
 				part.Joined = causekey.Reworded(p.reworded)
 			}
 			part.Key.Want, part.Key.Got = sentenceOf(p.want), sentenceOf(p.got)
-		case isMember && strings.HasSuffix(name, another):
-			part.Named, part.Field = true, strings.TrimSuffix(name, another)
+		case isMember && strings.HasSuffix(name, causekey.Another):
+			part.Named, part.Field = true, strings.TrimSuffix(name, causekey.Another)
 		default:
 			part.Named = isMember || p.state
 		}
@@ -49,7 +49,7 @@ var inKey = strings.NewReplacer(", not ", " not ", " after ", " then ", ": ", " 
 // sentenceOf returns an error without its names and numbers, and the class of any other line.
 func sentenceOf(line string) string {
 	const most = 90 // two of them fit into a key
-	if !isErrorLine(line) || lineClass(line) == unknown {
+	if !isErrorLine(line) || lineClass(line) == causekey.UnknownCommand {
 		return lineClass(line)
 	}
 	return strings.TrimSpace(safetext.Prefix(inKey.Replace(safetext.Fold(errorText(line))), most))

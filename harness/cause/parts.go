@@ -99,7 +99,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 			v.Subject, v.Want, v.Got = a.name, safetext.Cut(p.want, maxValue), safetext.Cut(p.got, maxValue)
 			v.Title = title(v.Subject, v.Got, v.Want)
 			if name := step.Target.Unexecuted; name != "" {
-				v.Key, v.Title, v.Follows = causekey.MissingCommand(name), name+": "+unknown, true
+				v.Key, v.Title, v.Follows = causekey.MissingCommand(name), name+": "+causekey.UnknownCommand, true
 			}
 			v.Value = fingerprint(fmt.Sprint(a.index)+strings.Join(a.cells, ""), p.value)
 			v.Parts = partsOf(&a, &p, v, step.Target)

@@ -18,7 +18,7 @@ func (s *splitter) payload(want, got string, path []int) bool {
 	}
 	if w.Body != g.Body {
 		want, got := resp.Quote([]byte(w.Body)), resp.Quote([]byte(g.Body))
-		s.add(path, piece{class: "payload" + another, want: want, got: got, value: fingerprint(w.Body, g.Body)})
+		s.add(path, piece{class: "payload" + causekey.Another, want: want, got: got, value: fingerprint(w.Body, g.Body)})
 	}
 	if w.Version != g.Version {
 		s.add(nil, version(w, g))

@@ -137,8 +137,8 @@ func (s *splitter) rest(want, got []string, path []int, name string) {
 		p.reworded = lineClass(want[0])
 	}
 	switch {
-	case name != "" && strings.HasSuffix(d.class, another):
-		p.class = name + another
+	case name != "" && strings.HasSuffix(d.class, causekey.Another):
+		p.class = name + causekey.Another
 	case name != "":
 		p.class = name + " is " + d.class
 	case !slices.Equal(path, []int{0}):
@@ -208,9 +208,6 @@ func (s *splitter) elements(want, got []string, path []int, name string) (out []
 func isAggregate(l []string) bool {
 	return len(items(l)) == 1 && (isArray(l) || lineClass(l[0]) == "map")
 }
-
-// another ends the class of two values of one type.
-const another = causekey.Another
 
 // namedFields are the commands whose replies hold pairs of a field's name and its value.
 var namedFields = []string{

@@ -18,7 +18,7 @@ var quotedRedirect = lazyre.New(`\b(?:MOVED|ASK)\b(?: \S+){0,2}`)
 // sameError reports whether two lines are errors that a client cannot tell apart unless it reads their sentences: they have the same code,
 // and the same slot and address in any redirect that they hold.
 func sameError(want, got string) bool {
-	if len(got) > maxLine || lineClass(got) == unknown && lineClass(want) != unknown {
+	if len(got) > maxLine || lineClass(got) == causekey.UnknownCommand && lineClass(want) != causekey.UnknownCommand {
 		return false
 	}
 	want, got = errorText(want), errorText(got)
@@ -53,7 +53,7 @@ func wrongWords(want, got string, path []int) (out []causekey.Part) {
 // saysMissing reports whether a line is the refusal of an unknown command, or quotes one, as a script does, in one of the phrases.
 func saysMissing(line string, phrases []string) bool {
 	lower := strings.ToLower(safetext.Prefix(line, maxLine))
-	return lineClass(line) == unknown || slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(lower, phrase) })
+	return lineClass(line) == causekey.UnknownCommand || slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(lower, phrase) })
 }
 
 // ofSyntax matches an error about the form of a call. One that calls anything else unknown, such as a node, refuses no option.
@@ -72,14 +72,14 @@ func errorText(line string) string {
 
 // missing returns the command of a part if the target does not have it and the reference does, and otherwise "".
 func (p *part) missing(step *verdict.Step) string {
-	if len(p.got) != 1 || len(p.want) == 0 || lineClass(p.want[0]) == unknown {
+	if len(p.got) != 1 || len(p.want) == 0 || lineClass(p.want[0]) == causekey.UnknownCommand {
 		return ""
 	}
 	name := causekey.Key{Subject: p.name}.Command()
 	wantCode, _ := causekey.ErrorCode(p.want[0])
 	// Many servers have one sentence for a subcommand that they lack and for one with wrong arguments.
 	doubtful := wantCode == "ERR" && strings.Contains(name, " ")
-	if name == "" || name[0] >= 'a' || lineClass(p.got[0]) != unknown && (!step.Target.NoCommand || doubtful) {
+	if name == "" || name[0] >= 'a' || lineClass(p.got[0]) != causekey.UnknownCommand && (!step.Target.NoCommand || doubtful) {
 		return ""
 	}
 	return name

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // clusterMigration mirrors cluster_asm.c:clusterMigrationCommand.
@@ -149,7 +150,7 @@ func clusterSyncSlots(e *Engine, c *client.Conn) {
 		e.env.Logf(cluster.LevelWarning, "Unexpected CLUSTER SYNCSLOTS %s command", strings.ToUpper(sub))
 		c.Flags |= client.CloseNow
 	case sub == "ack" && n == 5:
-		if applied, ok := table.ParseInt(c.Argv[4]); ok {
+		if applied, ok := resp.ParseInt(c.Argv[4]); ok {
 			e.migration.Ack(e.clock.Mono.Ms(), c.ID, string(c.Argv[3]), applied)
 			e.performMigration()
 		}
@@ -276,7 +277,7 @@ func validSlotInfo(s string) bool {
 		return false
 	}
 	for i, p := range parts {
-		n, ok := table.ParseInt([]byte(p))
+		n, ok := resp.ParseInt([]byte(p))
 		if !ok || n < 0 || i == 0 && n >= slot.Count {
 			return false
 		}

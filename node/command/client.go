@@ -122,10 +122,6 @@ func (e *Engine) ProtocolError(cl *Client, reply []byte) {
 	e.clients.Touch(c)
 }
 
-// ReplyMemory returns the memory that client-output-buffer-limit charges for output bytes. The static reply buffer is free. Mirrors
-// networking.c:getClientOutputBufferMemoryUsage.
-func ReplyMemory(output int64) int64 { return client.ReplyMemory(output) }
-
 // MemoryOf returns a client's memory usage in bytes, as maxmemory-clients counts it.
 func (e *Engine) MemoryOf(c *Client) int64 { return e.clients.Buffers(c.conn()).Total }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 const badName = "ERR Client names cannot contain spaces, newlines or special characters."
@@ -85,7 +86,7 @@ func clientList(e *Engine, c *client.Conn) {
 		}
 	case len(c.Argv) > 3 && table.IsOption(c.Argv[2], "id"):
 		for _, a := range c.Argv[3:] {
-			id, ok := table.ParseInt(a)
+			id, ok := resp.ParseInt(a)
 			if !ok {
 				c.Err("ERR Invalid client ID")
 				return
@@ -128,7 +129,7 @@ func clientKill(e *Engine, c *client.Conn) {
 			}
 			match = append(match, func(x *client.Conn) bool { return int64(x.ID) == id })
 		case "maxage":
-			age, ok := table.ParseInt(arg)
+			age, ok := resp.ParseInt(arg)
 			if !ok {
 				c.Err("ERR maxage is not an integer or out of range")
 				return

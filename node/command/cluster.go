@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 func clusterMeet(e *Engine, c *client.Conn) {
@@ -16,14 +17,14 @@ func clusterMeet(e *Engine, c *client.Conn) {
 		c.SubcommandSyntaxError()
 		return
 	}
-	port, ok := table.ParseInt(c.Argv[3])
+	port, ok := resp.ParseInt(c.Argv[3])
 	if !ok {
 		c.Err("ERR Invalid base port specified: " + cstr.String(c.Argv[3]))
 		return
 	}
 	cport := port + 10000
 	if len(c.Argv) == 5 {
-		if cport, ok = table.ParseInt(c.Argv[4]); !ok {
+		if cport, ok = resp.ParseInt(c.Argv[4]); !ok {
 			c.Err("ERR Invalid bus port specified: " + cstr.String(c.Argv[4]))
 			return
 		}

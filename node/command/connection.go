@@ -5,6 +5,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // ping mirrors server.c:pingCommand.
@@ -32,7 +33,7 @@ func hello(e *Engine, c *client.Conn) {
 	var ver int64
 	if len(c.Argv) >= 2 {
 		var ok bool
-		if ver, ok = table.ParseInt(c.Argv[1]); !ok {
+		if ver, ok = resp.ParseInt(c.Argv[1]); !ok {
 			c.Err("ERR Protocol version is not an integer or out of range")
 			return
 		}
@@ -75,7 +76,7 @@ func hello(e *Engine, c *client.Conn) {
 	}
 	c.Map(7)
 	c.TextField("server", compat.Product)
-	c.TextField("version", Version)
+	c.TextField("version", compat.Version)
 	c.IntField("proto", int64(c.Proto))
 	c.IntField("id", int64(c.ID))
 	c.TextField("mode", e.Mode())

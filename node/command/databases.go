@@ -6,11 +6,12 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/datacmd"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 func swapDB(e *Engine, c *client.Conn) {
-	a, okA := table.ParseInt(c.Argv[1])
-	b, okB := table.ParseInt(c.Argv[2])
+	a, okA := resp.ParseInt(c.Argv[1])
+	b, okB := resp.ParseInt(c.Argv[2])
 	switch {
 	case !okA || a != int64(int32(a)):
 		c.Err("ERR invalid first DB index")

@@ -6,7 +6,6 @@ import (
 	"github.com/slotdiff/slotdiff/node/asm"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/config"
-	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/internal/access"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/clock"
@@ -21,9 +20,6 @@ import (
 	"github.com/slotdiff/slotdiff/node/repl"
 	"github.com/slotdiff/slotdiff/node/store"
 )
-
-// Version is the Redis release that the node imitates and reports.
-const Version = compat.Version
 
 // Facts describe the process for INFO.
 type Facts struct {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/internal/clock"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
@@ -63,7 +64,7 @@ func (e *Engine) info(words []string) string {
 
 func (e *Engine) infoServer(add func(string, any)) {
 	up := e.clock.Now.Sub(clock.Real(e.Facts.StartTime)) / 1000
-	add("redis_version", Version)
+	add("redis_version", compat.Version)
 	add("redis_git_sha1", "00000000")
 	add("redis_git_dirty", 0)
 	add("redis_build_id", "slotnode")

@@ -5,6 +5,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/stats"
 	"github.com/slotdiff/slotdiff/node/rdb"
@@ -119,7 +120,7 @@ func (e *Engine) ResumeOffset(offset int64) {
 
 // SaveHead returns the metadata and functions to write to an RDB file.
 func (e *Engine) SaveHead() rdb.Head {
-	h := rdb.Head{RedisVersion: Version, Created: e.clock.Now.Seconds(), UsedMemory: int64(stats.UsedMemory()), Functions: e.scripts.Libraries.Sources(), SlotTask: e.migration.ActiveTask()}
+	h := rdb.Head{RedisVersion: compat.Version, Created: e.clock.Now.Seconds(), UsedMemory: int64(stats.UsedMemory()), Functions: e.scripts.Libraries.Sources(), SlotTask: e.migration.ActiveTask()}
 	if e.downstream.Backlog.Active() {
 		h.ReplID, h.ReplOffset = e.downstream.Backlog.ID, e.downstream.Backlog.Offset
 	}

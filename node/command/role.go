@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/replication"
 	"github.com/slotdiff/slotdiff/node/rdb"
 	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // ConnectMaster is Connect for the link to the master, so that CLIENT LIST shows it and CLIENT KILL can close it. What the master sends
@@ -88,7 +89,7 @@ func (e *Engine) Replace(db *store.DB, h rdb.Head) {
 // replicaOf mirrors replication.c:replicaofCommand.
 func replicaOf(e *Engine, c *client.Conn) {
 	host := cstr.String(c.Argv[1])
-	port, isNumber := table.ParseInt(c.Argv[2])
+	port, isNumber := resp.ParseInt(c.Argv[2])
 	switch {
 	case e.downstream.FailingOver():
 		c.Err("ERR REPLICAOF not allowed while failing over.")

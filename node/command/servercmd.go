@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 )
 
@@ -27,7 +28,7 @@ func lolwut(_ *Engine, c *client.Conn) {
 			return
 		}
 	}
-	c.Verbatim([]byte("Redis ver. " + Version + "\n"))
+	c.Verbatim([]byte("Redis ver. " + compat.Version + "\n"))
 }
 
 // publish mirrors pubsub.c:pubsubPublishMessageAndPropagateToCluster.

@@ -7,6 +7,8 @@ package listpack
 import (
 	"encoding/binary"
 	"strconv"
+
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // Head is the length of the header: four bytes for the total size and two for the number of elements.
@@ -45,7 +47,7 @@ func Close(b []byte, added int) []byte {
 
 // Append adds an element to an open listpack. Mirrors listpack.c:lpEncodeGetType.
 func Append(b, el []byte) []byte {
-	if n, ok := ParseInt(el); ok {
+	if n, ok := resp.ParseInt(el); ok {
 		return AppendInt(b, n)
 	}
 	at := len(b)
@@ -202,7 +204,7 @@ func decode(b []byte) (el Element, size int) {
 
 // Size returns the encoded size of an element, in bytes.
 func Size(el []byte) int {
-	if n, ok := ParseInt(el); ok {
+	if n, ok := resp.ParseInt(el); ok {
 		var buf [16]byte
 		return len(AppendInt(buf[:0], n))
 	}

@@ -6,7 +6,7 @@
 // budget. If there is no class or no budget left, the node fails closed, as in strict mode.
 //
 // Two things turn the defenses off until a restart ([Policy.Off]): one input whose probability of unsafe divergence, P(S2), is at least
-// [FallbackAt], or two consecutive windows in which too many defended inputs still did something unsafe.
+// [fallback.UnsafeAt], or two consecutive windows in which too many defended inputs still did something unsafe.
 //
 // Every decision of hardened mode is a [Record]. The package has no files and no clock: the caller stores the records and supplies the
 // time.

@@ -14,16 +14,6 @@ const (
 	ReasonBudgetExhausted = "cluster.hardened_budget_exhausted_failclosed"
 )
 
-// The thresholds for falling back to strict mode.
-const (
-	// FallbackAt is the probability of S2 at which a single input ends the defenses.
-	FallbackAt = fallback.UnsafeAt
-	// BreachAt is the limit on the share of a window's defended inputs that still did something unsafe.
-	BreachAt = fallback.BreachAt
-	// Breaches is the number of consecutive breached windows that ends the defenses.
-	Breaches = fallback.Breaches
-)
-
 // Config configures [New]. The zero Config is strict mode.
 type Config struct {
 	Hardened bool
@@ -61,7 +51,7 @@ type Window struct {
 
 // Breached reports whether too many were missed.
 func (w Window) Breached() bool {
-	return w.Missed > 0 && float64(w.Missed) >= BreachAt*float64(w.Defended)
+	return w.Missed > 0 && float64(w.Missed) >= fallback.BreachAt*float64(w.Defended)
 }
 
 // New returns the policy for a node.
@@ -183,7 +173,7 @@ func (p *Policy) defend(r *Record) cluster.Response {
 
 // fallBack ends the defenses if a threshold has been reached, and closes a full window.
 func (p *Policy) fallBack(r *Record) {
-	if b := r.Posterior[S2]; b >= FallbackAt {
+	if b := r.Posterior[S2]; b >= fallback.UnsafeAt {
 		p.off = fmt.Sprintf("P(S2|e) is %.2f", b)
 	}
 	if p.window.Defended >= p.cfg.Window {
@@ -192,7 +182,7 @@ func (p *Policy) fallBack(r *Record) {
 		} else {
 			p.breached = 0
 		}
-		if p.breached >= Breaches && p.off == "" {
+		if p.breached >= fallback.Breaches && p.off == "" {
 			p.off = fmt.Sprintf("%d windows in a row were breached", p.breached)
 		}
 		p.window = Window{Number: p.window.Number + 1}

@@ -40,7 +40,7 @@ func appendLength(b []byte, n uint64) []byte {
 // appendString mirrors rdb.c:rdbSaveRawString.
 func (e *Encoder) appendString(b, s []byte) []byte {
 	if len(s) <= 11 {
-		if n, ok := store.ParseInt(s); ok {
+		if n, ok := resp.ParseInt(s); ok {
 			switch {
 			case n >= math.MinInt8 && n <= math.MaxInt8:
 				return append(b, special+encInt8, byte(n))
@@ -97,7 +97,7 @@ func (e *Encoder) form(o *store.Object) (kind byte, packed []byte) {
 		case "intset":
 			var members []int64
 			o.Dict.All(func(m string, _ []byte) {
-				n, _ := store.ParseInt([]byte(m))
+				n, _ := resp.ParseInt([]byte(m))
 				members = append(members, n)
 			})
 			return typeSetIntset, newIntset(members)

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 
 	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // latestField is the latest possible expiry time of a hash field (EB_EXPIRE_TIME_MAX).
@@ -58,7 +59,7 @@ func (in *input) timedListpack(kind byte) *store.Object {
 	}
 	d, previous := store.NewDict(), int64(0)
 	for i := 0; i < len(elements); i += 3 {
-		when, ok := store.ParseInt(elements[i+2])
+		when, ok := resp.ParseInt(elements[i+2])
 		if !ok || when < 0 || when > latestField {
 			in.fail("invalid field expiry time %q", elements[i+2])
 		}

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/node/command/config"
+	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -67,7 +67,7 @@ func (s *server) overLimit(c *conn) bool {
 	}
 	class := c.client.OutputClass()
 	if class != "replica" {
-		n = command.ReplyMemory(n)
+		n = client.ReplyMemory(n)
 	}
 	if n > unauthenticatedOutput && s.engine.Unauthenticated(c.client) {
 		return true

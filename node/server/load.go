@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/aof"
 	"github.com/slotdiff/slotdiff/node/command"
+	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/rdb"
 )
 
@@ -51,7 +52,7 @@ func (s *server) emptyBase() []byte {
 	}
 	var b bytes.Buffer
 	w := rdb.NewWriter(&b)
-	w.Start(rdb.Head{RedisVersion: command.Version, Created: s.now / 1000, AOFBase: true}, 0, 0)
+	w.Start(rdb.Head{RedisVersion: compat.Version, Created: s.now / 1000, AOFBase: true}, 0, 0)
 	_, _ = w.End() // writes to a buffer cannot fail
 	return b.Bytes()
 }

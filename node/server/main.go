@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/node/command/config"
+	"github.com/slotdiff/slotdiff/node/compat"
 )
 
 const usage = `Usage: slotnode [/path/to/redis.conf] [options] [-]
@@ -44,7 +45,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if len(args) > 0 {
 		switch args[0] {
 		case "-v", "--version":
-			fmt.Fprintf(stdout, "Redis server v=%s sha=00000000:0 malloc=go bits=64 build=slotnode\n", command.Version)
+			fmt.Fprintf(stdout, "Redis server v=%s sha=00000000:0 malloc=go bits=64 build=slotnode\n", compat.Version)
 			return 0
 		case "-h", "--help":
 			_, _ = io.WriteString(stdout, usage) // a closed stdout is not a failure
@@ -75,7 +76,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 // configError prints a configuration error as redis-server does, and returns the exit code.
 func configError(stderr io.Writer, err error) int {
 	if _, ok := errors.AsType[*config.LineError](err); ok {
-		fmt.Fprintf(stderr, "\n*** FATAL CONFIG FILE ERROR (Redis %s) ***\n%s\n", command.Version, err)
+		fmt.Fprintf(stderr, "\n*** FATAL CONFIG FILE ERROR (Redis %s) ***\n%s\n", compat.Version, err)
 	} else {
 		fmt.Fprintf(stderr, "Fatal error, %s\n", err)
 	}

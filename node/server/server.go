@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/node/command/config"
+	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/policy"
 	"github.com/slotdiff/slotdiff/node/store"
 )
@@ -175,7 +176,7 @@ func (s *server) start() error {
 	if s.ownsProcess {
 		f.Supervisor = supervisor(cfg)
 	}
-	s.log.notice("Redis version=%s, bits=64, commit=00000000, modified=0, pid=%d, just started", command.Version, f.PID)
+	s.log.notice("Redis version=%s, bits=64, commit=00000000, modified=0, pid=%d, just started", compat.Version, f.PID)
 	s.log.notice("Configuration loaded")
 	for _, text := range cfg.NoEffectNotices(cfg.Touched()...) {
 		s.log.notice("%s", text)

@@ -1,5 +1,7 @@
 package store
 
+import "github.com/slotdiff/slotdiff/wire/resp"
+
 // Limits holds the directives that decide how Redis encodes a value and tracks its use.
 type Limits struct {
 	IntsetEntries          int // set-max-intset-entries
@@ -64,7 +66,7 @@ func (o *Object) EncodingName(l *Limits) string {
 }
 
 func (o *Object) stringEncoding() string {
-	if _, ok := ParseInt(o.Str); ok && o.Encoding == Natural {
+	if _, ok := resp.ParseInt(o.Str); ok && o.Encoding == Natural {
 		return "int"
 	}
 	// Key, value and 23 bytes of headers fit a cache line (object.c:kvobjSet).

@@ -3,12 +3,14 @@ package store
 import (
 	"cmp"
 	"slices"
+
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // NewSet returns an empty set, encoded for member and a total of about size members. Mirrors t_set.c:setTypeCreate.
 func (db *DB) NewSet(member []byte, size int) *Object {
 	d := &Dict{limits: db.Limits}
-	_, isInt := ParseInt(member)
+	_, isInt := resp.ParseInt(member)
 	switch {
 	case isInt && size <= d.limits.IntsetEntries:
 		d.form = ints
@@ -34,7 +36,7 @@ func (d *Dict) Expect(size int) {
 
 // search returns the position that a number has, or would have, in an intset.
 func (d *Dict) search(member []byte) (int, bool) {
-	n, ok := ParseInt(member)
+	n, ok := resp.ParseInt(member)
 	if !ok {
 		return 0, false
 	}
@@ -43,14 +45,14 @@ func (d *Dict) search(member []byte) (int, bool) {
 
 // number returns the value of an intset member.
 func number(name string) int64 {
-	n, _ := ParseInt([]byte(name))
+	n, _ := resp.ParseInt([]byte(name))
 	return n
 }
 
 // Add puts a member into a set of a keyspace and reports whether it is new. Mirrors t_set.c:setTypeAddAux.
 func (d *Dict) Add(member []byte) bool {
 	if d.form == ints {
-		if _, isInt := ParseInt(member); isInt {
+		if _, isInt := resp.ParseInt(member); isInt {
 			at, there := d.search(member)
 			if there {
 				return false
@@ -87,7 +89,7 @@ func (d *Dict) Pack() {
 
 func (d *Dict) allInts() bool {
 	for _, n := range d.names {
-		if _, ok := ParseInt([]byte(n)); !ok {
+		if _, ok := resp.ParseInt([]byte(n)); !ok {
 			return false
 		}
 	}

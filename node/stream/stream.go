@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/node/listpack"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // Stream is a stream value. The zero Stream is empty, and the caller sets its idempotence limits. The caller sets the fields when it loads
@@ -168,7 +169,7 @@ func (n *node) hasFields(words [][]byte) bool {
 			return false
 		}
 		if el.Text == nil {
-			if n, ok := listpack.ParseInt(words[2*i]); !ok || n != el.Int {
+			if n, ok := resp.ParseInt(words[2*i]); !ok || n != el.Int {
 				return false
 			}
 		}

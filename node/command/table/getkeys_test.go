@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // getKeysAndFlags answers COMMAND GETKEYSANDFLAGS in the fixture's notation.
@@ -61,12 +62,12 @@ func TestGetKeysAsRecorded(t *testing.T) {
 
 func TestParseInt(t *testing.T) {
 	for in, want := range map[string]int64{"0": 0, "1": 1, "-1": -1, "9223372036854775807": 1<<63 - 1, "-9223372036854775808": -1 << 63} {
-		if got, ok := ParseInt([]byte(in)); !ok || got != want {
+		if got, ok := resp.ParseInt([]byte(in)); !ok || got != want {
 			t.Errorf("ParseInt(%q) = %d, %v", in, got, ok)
 		}
 	}
 	for _, in := range []string{"", "-", "+1", "01", "-0", " 1", "1 ", "1.0", "9223372036854775808", "-9223372036854775809", "18446744073709551616", "0x1"} {
-		if got, ok := ParseInt([]byte(in)); ok {
+		if got, ok := resp.ParseInt([]byte(in)); ok {
 			t.Errorf("ParseInt(%q) = %d, want refusal", in, got)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
-	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // KeyFlag is a set of flags of a key spec (server.h CMD_KEY_*), in the order in which COMMAND names them.
@@ -157,7 +157,7 @@ func (c *Command) keysBySpecs(argv [][]byte, keys []Key) ([]Key, bool) {
 			if at >= argc || at < 0 {
 				return keys[:0], false
 			}
-			n, ok := ParseInt(argv[at])
+			n, ok := resp.ParseInt(argv[at])
 			if !ok || n < 0 || n > int64(argc) {
 				// More keys than arguments fails the bounds check below in Redis.
 				return keys[:0], false
@@ -198,9 +198,6 @@ func findKeyword(argv [][]byte, word string, from int) int {
 	}
 	return 0
 }
-
-// ParseInt is [store.ParseInt]: arguments and values follow one rule.
-func ParseInt(b []byte) (int64, bool) { return store.ParseInt(b) }
 
 // GetKeys answers COMMAND GETKEYS: the keys, or an error text (without code). Mirrors server.c:getKeysSubcommandImpl.
 func (c *Command) GetKeys(argv [][]byte) (keys []Key, errText string) {

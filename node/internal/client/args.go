@@ -8,11 +8,12 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/clock"
 	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // IntArg parses a 64-bit integer argument or replies. Mirrors object.c:getLongLongFromObjectOrReply.
 func (c *Conn) IntArg(b []byte) (int64, bool) {
-	n, ok := table.ParseInt(b)
+	n, ok := resp.ParseInt(b)
 	if !ok {
 		c.Err(NotInt)
 	}
@@ -44,7 +45,7 @@ func (c *Conn) RangeArg(b []byte, low int64, wrong string) (int64, bool) {
 
 // BoundedArg is RangeArg with an upper bound too.
 func (c *Conn) BoundedArg(b []byte, low, high int64, wrong string) (int64, bool) {
-	n, ok := table.ParseInt(b)
+	n, ok := resp.ParseInt(b)
 	if !ok || n < low || n > high {
 		c.Err("ERR " + wrong)
 		return 0, false
@@ -63,7 +64,7 @@ func (c *Conn) EitherArg(b []byte, first, second string) (isFirst, ok bool) {
 
 // DeadlineArg converts a timeout in ms to a deadline (0 for none), or replies with an error. Mirrors timeout.c:getTimeoutFromObjectOrReply.
 func (c *Conn) DeadlineArg(b []byte, now clock.Real) (until clock.Real, ok bool) {
-	switch ms, isInt := table.ParseInt(b); {
+	switch ms, isInt := resp.ParseInt(b); {
 	case !isInt:
 		c.Err("ERR timeout is not an integer or out of range")
 	case ms < 0:
@@ -104,7 +105,7 @@ func Strings(argv [][]byte) []string {
 
 // ParseSlot parses a slot number, or returns cluster.BadSlot.
 func ParseSlot(b []byte) int {
-	n, ok := table.ParseInt(b)
+	n, ok := resp.ParseInt(b)
 	if !ok || n < 0 || n >= slot.Count {
 		return cluster.BadSlot
 	}

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // String returns a text as C reads it: up to the first NUL.
@@ -28,7 +28,7 @@ func FormatInt(n int64) []byte { return strconv.AppendInt(nil, n, 10) }
 // ParseUint mirrors util.c:string2ull. Like strtoull, it allows leading spaces and a sign that may wrap, but it rejects a valid negative
 // int64.
 func ParseUint(s string) (uint64, bool) {
-	if n, ok := store.ParseInt([]byte(s)); ok {
+	if n, ok := resp.ParseInt([]byte(s)); ok {
 		return uint64(n), n >= 0
 	}
 	digits, negative := strings.TrimLeft(s, " \t\n\v\f\r"), false

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/internal/event"
 	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // bitfieldOp is a subcommand of BITFIELD.
@@ -61,7 +62,7 @@ func (ks *Keyspace) bitfieldOps(c *client.Conn) (ops []bitfieldOp, ok bool) {
 func integerType(c *client.Conn, arg []byte) (t integer, ok bool) {
 	text := cstr.String(arg)
 	if text != "" {
-		n, isInt := table.ParseInt([]byte(text[1:]))
+		n, isInt := resp.ParseInt([]byte(text[1:]))
 		t.signed = text[0] == 'i'
 		if isInt && n >= 1 && (t.signed && n <= 64 || text[0] == 'u' && n <= 63) {
 			t.bits = uint(n)

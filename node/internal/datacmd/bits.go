@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/internal/event"
 	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // bitOffset parses a bit offset, or replies with an error. "#n" means n*unit bits, and is invalid if unit is 0. Mirrors
@@ -18,7 +19,7 @@ func (ks *Keyspace) bitOffset(c *client.Conn, arg []byte, unit int64) (int64, bo
 	if unit > 0 && len(arg) > 0 && arg[0] == '#' {
 		arg, scale = arg[1:], unit
 	}
-	n, ok := table.ParseInt(arg)
+	n, ok := resp.ParseInt(arg)
 	n *= scale
 	if !ok || n < 0 || !c.MustObey() && n>>3 >= ks.Settings.ProtoMaxBulkLen {
 		c.Err("ERR bit offset is not an integer or out of range")
@@ -33,7 +34,7 @@ func setBit(ks *Keyspace, c *client.Conn) {
 	if !ok {
 		return
 	}
-	bit, ok := table.ParseInt(c.Argv[3])
+	bit, ok := resp.ParseInt(c.Argv[3])
 	if !ok || bit&^1 != 0 {
 		c.Err("ERR bit is not an integer or out of range")
 		return

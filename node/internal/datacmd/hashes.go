@@ -4,11 +4,11 @@ import (
 	"math"
 	"math/big"
 
-	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/internal/event"
 	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // hashTarget returns the hash at key, creating it if needed. Mirrors t_hash.c:hashTypeLookupWriteOrCreate.
@@ -156,7 +156,7 @@ func hincrBy(ks *Keyspace, c *client.Conn) {
 	}
 	n := int64(0)
 	if v, there := h.get(c.Argv[2], 0); there == present {
-		if n, ok = table.ParseInt(v); !ok {
+		if n, ok = resp.ParseInt(v); !ok {
 			c.Err("ERR hash value is not an integer")
 			return
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/event"
 	"github.com/slotdiff/slotdiff/node/internal/propagate"
 	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 const wrongType = "WRONGTYPE Operation against a key holding the wrong kind of value"
@@ -442,7 +443,7 @@ func (ks *Keyspace) incr(c *client.Conn, by int64) {
 	}
 	var n int64
 	if o != nil {
-		if n, ok = table.ParseInt(o.Str); !ok {
+		if n, ok = resp.ParseInt(o.Str); !ok {
 			c.Err(client.NotInt)
 			return
 		}

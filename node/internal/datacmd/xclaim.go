@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/internal/event"
 	"github.com/slotdiff/slotdiff/node/stream"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // claiming holds the options of XCLAIM and XAUTOCLAIM.
@@ -22,7 +23,7 @@ type claiming struct {
 
 // idleArg parses min-idle-time.
 func idleArg(c *client.Conn, b []byte) (int64, bool) {
-	n, ok := table.ParseInt(b)
+	n, ok := resp.ParseInt(b)
 	if !ok {
 		c.Err("ERR Invalid min-idle-time argument for " + strings.ToUpper(c.Cmd.Name))
 	}
@@ -139,7 +140,7 @@ func (ks *Keyspace) claimOptions(c *client.Conn, i int, how *claiming) (last str
 	for ; i < len(c.Argv); i++ {
 		number := func(name string) (n int64, ok bool) {
 			i++
-			if n, ok = table.ParseInt(c.Argv[i]); !ok {
+			if n, ok = resp.ParseInt(c.Argv[i]); !ok {
 				c.Err("ERR Invalid " + name + " option argument for XCLAIM")
 			}
 			return n, ok

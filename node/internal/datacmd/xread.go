@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/event"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/node/stream"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // reading holds the arguments of XREAD and XREADGROUP.
@@ -100,7 +101,7 @@ func (ks *Keyspace) readingArgs(c *client.Conn, r *reading, grouped bool) (ok bo
 			if !only("CLAIM") {
 				return false
 			}
-			if r.claim, ok = table.ParseInt(argv[i]); !ok {
+			if r.claim, ok = resp.ParseInt(argv[i]); !ok {
 				c.Err("ERR min-idle-time is not an integer or out of range")
 				return false
 			}

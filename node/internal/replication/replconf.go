@@ -24,10 +24,10 @@ func replconf(d *Downstream, c *client.Conn) {
 	for i := 1; i < len(c.Argv); i += 2 {
 		switch table.Option(c.Argv[i]) {
 		case "ack":
-			if offset, ok := table.ParseInt(c.Argv[i+1]); ok {
+			if offset, ok := resp.ParseInt(c.Argv[i+1]); ok {
 				logged := int64(0)
 				if i+3 < len(c.Argv) && table.IsOption(c.Argv[i+2], "fack") {
-					logged, _ = table.ParseInt(c.Argv[i+3])
+					logged, _ = resp.ParseInt(c.Argv[i+3])
 				}
 				d.acknowledged(c, offset, logged)
 			}

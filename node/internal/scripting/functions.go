@@ -304,7 +304,7 @@ func fcall(st *Store, c *client.Conn) {
 		c.Err("ERR Function not found")
 		return
 	}
-	if _, ok := table.ParseInt(c.Argv[2]); !ok {
+	if _, ok := resp.ParseInt(c.Argv[2]); !ok {
 		c.Err("ERR Bad number of keys provided")
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // hotkeysStart mirrors the START part of hotkeys.c:hotkeysCommand.
@@ -118,7 +119,7 @@ func (s *Stats) hotSlots(c *client.Conn, h *hotkeys, i int) (int, bool) {
 	own := s.Cluster.Owned()
 	h.slots = &slot.Set{}
 	for _, a := range c.Argv[i+1 : i+1+int(count)] {
-		n, ok := table.ParseInt(a)
+		n, ok := resp.ParseInt(a)
 		switch {
 		case !ok || n < 0 || n >= slot.Count:
 			c.Err(client.BadSlotError)
