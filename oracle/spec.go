@@ -28,7 +28,7 @@ type Spec struct {
 	Kind    SpecKind
 	Image   string           // container: the image, empty for the default
 	Path    string           // process: the executable, empty to find one
-	Product string           // debian and release: one of [Products]
+	Product string           // debian and release: one of [references.Products]
 	Version string           // debian and release: "8.6", "9", or empty for the newest
 	Addrs   []netip.AddrPort // addr: loopback addresses of the client ports
 	Command []string         // cmd: program and arguments; container: arguments

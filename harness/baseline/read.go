@@ -23,7 +23,7 @@ import (
 //
 //	ok expires=2027-01-31 for=valkey-9.1 case=redirect/* | CAUSE | REASON
 //
-// docs/reference/baseline.md describes the other statuses, the wildcards and the [Listing] of cases=. Lines in the format of [Parse] are
+// docs/reference/baseline.md describes the other statuses, the wildcards and the [Listing] of cases=. Lines in the form of a [caseEntry] are
 // accepted too. Every error is reported with its line.
 func Read(file string, text []byte) (*Differences, error) {
 	text, _, err := textfile.Decode(text)

@@ -207,7 +207,7 @@ func fingerprint(texts ...string) string {
 	return hex.EncodeToString(h.Sum(nil)[:4])
 }
 
-// varying matches what [Fold] leaves of paths, dates, durations and hexadecimal ports or addresses.
+// varying matches what [safetext.Fold] leaves of paths, dates, durations and hexadecimal ports or addresses.
 var varying = []struct {
 	pattern *lazyre.Regexp
 	with    string

@@ -1,4 +1,4 @@
-// Command recordwaits measures how long Redis needs in the waits of the built-in cases, and writes the table of package waittimes. Run it
+// Command recordwaits measures how long Redis needs in the waits of the built-in cases, and writes that table for package execute. Run it
 // at the root of a checkout:
 //
 //	go run ./tools/recordwaits [-times 4] [PATTERN...]

@@ -49,7 +49,7 @@ const (
 	Durable   Check = "lost-writes"
 	// Turns takes the place of Hang in virtual time, where the preload library may be the cause of all but a loop.
 	Turns Check = "turns"
-	// Answers takes two runs, and so is left to package engine.
+	// Answers takes two runs, and so is left to package swarm.
 	Answers Check = "answers"
 )
 

@@ -1,7 +1,7 @@
 // Package plan derives three things from a parsed case: what the case needs of a driver, a server and the host; which topology it declares; and which
 // profile it belongs to. The package reads the typed steps, the header and the recorded answers.
 //
-// It does not talk to a server: package build gives a target the topology, and package execute runs the steps.
+// It does not talk to a server: package execute gives a target the topology, and runs the steps.
 package plan
 
 import (
