@@ -21,7 +21,7 @@ import (
 // The summary is nil if no campaign has run.
 func execute(ctx context.Context, r *opened, f Fuzzer) (_ *campaign.Summary, err error) {
 	s, opts := r.setup, r.campaignOptions()
-	s.Env.Bugs, s.Env.Change = r.bugs.ForCampaign(), r.change
+	s.Env.Bugs, s.Env.Change, s.Env.Clock, s.Env.Turn = r.bugs.ForCampaign(), r.change, r.Rules.Clock, r.turn
 	s.complete(ctx, &opts) // before the baseline's "hold" lines are applied, so that triage sees only the reference's bugs
 	env := s.Env
 	if env.Target != nil {
@@ -76,7 +76,7 @@ func (r *opened) campaignOptions() campaign.Options {
 func (c selected) scheduleOptions() campaign.Options {
 	out := c.Output
 	return campaign.Options{
-		Seed: c.Seed, Shard: c.shard, Duration: c.Duration, Execs: c.Execs, UntilFinding: c.UntilFinding, Resume: c.Resume,
+		Turn: c.turn, Seed: c.Seed, Shard: c.shard, Duration: c.Duration, Execs: c.Execs, UntilFinding: c.UntilFinding, Resume: c.Resume,
 		Dir: out.Dir, Out: out.Stdout, JSON: out.Format == "json", Brief: !out.Verbose, Terminal: reporting.IsTerminal(out.Stdout),
 	}
 }
@@ -88,7 +88,7 @@ func (r *opened) newEngine(ctx context.Context, f Fuzzer, env campaign.Env) (cam
 			return nil, campaign.UnsuitedError(why.Error())
 		}
 	}
-	return campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) { return f.Engine(ctx, env) })
+	return r.turn.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) { return f.Engine(ctx, env) })
 }
 
 // leftOut returns a line for each thing that the fuzzer does not test. It also prints the lines if no text summary of the campaign will show them.

@@ -58,6 +58,7 @@ type Options struct {
 
 	// combined is nil unless the campaign is one fuzzer's turn in [RunInTurns]. A turn uses the servers and the known bugs of the combined campaign.
 	combined *opened
+	turn     *campaign.Turn
 }
 
 // check finds errors in the flags, creates the directory for the campaigns, and returns the parsed Shard.

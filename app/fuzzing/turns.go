@@ -79,6 +79,7 @@ func executeInTurns(ctx context.Context, r *opened, t Turns, chosen []string, se
 			return nil, fmt.Errorf("fuzz: %s: there is no fuzzer of that name", turn.Dir)
 		}
 		o := r.Options
+		o.turn = turn.Turn
 		o.Seed, o.Shard, o.Duration, o.Output.Dir, o.Resume, o.combined = turn.Seed, turn.Shard.String(), turn.Duration, turn.Dir, turn.Resume, r
 		return t.Run(ctx, name, o)
 	}, opts)

@@ -122,7 +122,7 @@ func (r *opened) addedNames(ctx context.Context) addition.Names {
 
 func (r *opened) beginFuzzers(ctx context.Context, cases gate.Run, out report.Printer) fuzzphase.Phases {
 	return fuzzphase.Begin(ctx, r.episodes, fuzzphase.Options{
-		Change: r.change, Suite: r.suite, Cases: cases, Out: out,
+		Change: r.change, Clock: r.Rules.Clock, Suite: r.suite, Cases: cases, Out: out,
 		Campaign:       campaign.Options{FailFlaky: r.Rules.FailFlaky, Triage: r.triageOptions()},
 		AllowAdditions: r.Rules.AllowAdditions, MeasuresCoverage: r.search.HasCounters(), Public: r.Output.IsPublic(),
 	})

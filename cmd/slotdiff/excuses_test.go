@@ -15,7 +15,7 @@ import (
 	"github.com/kballard/go-shellquote"
 
 	"github.com/slotdiff/slotdiff/app/setup/selection"
-	"github.com/slotdiff/slotdiff/fuzz/campaign/portion"
+	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
@@ -79,7 +79,7 @@ func withOnly(name string) string {
 	const episodes = 1000
 	cases, _ := selection.Unsafe() // without them, the scene has no command
 	for n := range uint64(episodes) {
-		if own := portion.Of(cases, n, episodes); own != nil && own[0].Name() == name {
+		if own := bus.Portion(cases, n, episodes); own != nil && own[0].Name() == name {
 			return fmt.Sprintf("run cluster/keyslot --without bus --bus-episodes %d --shard %d/%[1]d", episodes, n+1)
 		}
 	}

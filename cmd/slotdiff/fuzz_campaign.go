@@ -66,7 +66,7 @@ func campaignFlags(cmd *cobra.Command, o *fuzzing.Options, use campaignUse) {
 	}
 	if use.favorsChange {
 		fl.StringVar(&o.Servers.Base, "base", "", "let the swarm favor what has changed since this git `revision` (default: that of the reference's checkout)")
-		clockFlag(cmd)
+		clockFlag(fl, &o.Rules)
 	}
 	if use.flags != nil {
 		use.flags(fl)

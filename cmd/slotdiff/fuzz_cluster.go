@@ -71,7 +71,7 @@ See docs/reference/cluster.md.`,
 			},
 		},
 	})
-	clockFlag(c.cmd.Command)
+	clockFlag(c.cmd.Flags(), &c.cmd.opt.Rules)
 	return c.cmd
 }
 

@@ -43,6 +43,11 @@ func retryFlags(f *pflag.FlagSet, g *gate.Options) {
 	f.BoolVar(&g.FailFlaky, "fail-flaky", false, "count flaky cases as not passed in the exit code")
 }
 
+// clockFlag adds --clock to a command that may run traces or schedules.
+func clockFlag(f *pflag.FlagSet, g *gate.Options) {
+	f.Var(&g.Clock, "clock", "run all traces and schedules on this `clock`: real or virtual")
+}
+
 func featureFlags(f *pflag.FlagSet, g *gate.Options) {
 	f.StringVar(&g.TopologyHook, "topology-hook", "",
 		"shell `command` that gives the target a topology, which it reads as JSON; for servers without Redis's CLUSTER commands")

@@ -181,7 +181,7 @@ func root() *cobra.Command {
 	starts := func(c *cobra.Command) *cobra.Command { return allowNet(completeFlags(c)) }
 	overTLS := func(c *cobra.Command) *cobra.Command { return tlsFlag(starts(c)) }
 	addGroup(cmd, mainGroup,
-		clockFlag(overTLS(runCommand())), fuzzCommand(), clockFlag(overTLS(replayCommand())), reduceCommand(), overTLS(doctorCommand()), mergeCommand())
+		overTLS(runCommand()), fuzzCommand(), overTLS(replayCommand()), reduceCommand(), overTLS(doctorCommand()), mergeCommand())
 	addGroup(cmd, "Read the evidence", reportCommand(), decodeCommand())
 	addGroup(cmd, "Find and write cases", listCommand(), coverageCommand(), importCommand(), starts(recordCommand()), overTLS(controlCommand()))
 	addGroup(cmd, setUpGroup, oracleCommand())

@@ -76,8 +76,9 @@ needs no reference.`,
 	f.DurationVar(&budget, "max-time", reduce.DefaultBudget, "stop after this time")
 	featureFlags(f, &opt.Rules)
 	newFlag(f, &opt.Rules)
+	clockFlag(f, &opt.Rules)
 	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case, which must not exist)")
-	return clockFlag(tlsFlag(allowNet(completeFlags(cmd))))
+	return tlsFlag(allowNet(completeFlags(cmd)))
 }
 
 func reduceCase(ctx context.Context, o running.Options, c *scenario.Case, budget time.Duration, output string) (err error) {

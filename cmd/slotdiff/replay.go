@@ -72,6 +72,7 @@ for run, except with --bisect:
 	additionsFlag(cmd.Flags(), &opt.Rules)
 	baselineFlag(cmd.Flags(), &opt.Rules)
 	featureFlags(cmd.Flags(), &opt.Rules)
+	clockFlag(cmd.Flags(), &opt.Rules)
 	cmd.Flags().IntVar(&opt.Times, "times", 1, "run the case `N` times and report how often it reproduced")
 	return cmd
 }

@@ -98,6 +98,7 @@ stands for its fixed bugs.
 	updateFlag(cmd.Flags(), &opt.Rules)
 	pruneFlag(cmd.Flags(), &opt.Rules)
 	featureFlags(cmd.Flags(), &opt.Rules)
+	clockFlag(cmd.Flags(), &opt.Rules)
 	episodeFlags(cmd.Flags(), &request.Episodes)
 	untestedFlags(cmd.Flags(), &opt.Untested)
 	cmd.Flags().StringSliceVar(&request.Profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))

@@ -91,7 +91,7 @@ func runSavedQuietly(from *cobra.Command, s *replay.Saved, alone bool, collect f
 	defer os.RemoveAll(dir)
 	flags := fuzzerFlags(from, s, alone, func(f *pflag.Flag) bool {
 		isBaseline := f.Name == "baseline" && !s.WithoutBaseline
-		return isBaseline || slices.Contains(serverFlags, f.Name) || slices.Contains([]string{"allow-net", "slowdown"}, f.Name)
+		return isBaseline || slices.Contains(serverFlags, f.Name) || slices.Contains([]string{"allow-net", "slowdown", "clock"}, f.Name)
 	})
 	f, err := fuzzerOf(from, s, slices.Concat(flags, more, []string{"--out", dir}))
 	if err != nil {

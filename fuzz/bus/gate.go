@@ -7,7 +7,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/campaign/portion"
 	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/hazard/twin"
 	"github.com/slotdiff/slotdiff/harness/bugs"
@@ -72,7 +71,7 @@ func (e *Engine) beginInGate(ctx context.Context, b *batch) (wait func() (campai
 	var ofCases, alone []result
 	b.pending.Go(func() {
 		defer ownbug.Recover()
-		cases := portion.Of(e.gate.unsafe, b.Index, e.gate.episodes)
+		cases := Portion(e.gate.unsafe, b.Index, e.gate.episodes)
 		ofCases = make([]result, len(cases))
 		forEach(ctx, make([]struct{}, e.parallel), len(cases), func(_ struct{}, i int) {
 			ofCases[i] = e.tryUnsafe(ctx, cases[i])
@@ -114,7 +113,7 @@ func (e *Engine) sendAlone(ctx context.Context, b *batch) (results []result) {
 // compareInGate runs on both sides the generated episodes of one episode of a gate, and its share of [busgen.Tour], which sends every known packet to
 // a node in every role.
 func (e *Engine) compareInGate(ctx context.Context, b *batch) []result {
-	legs := portion.Of(busgen.Tour(), b.Index, e.gate.episodes)
+	legs := Portion(busgen.Tour(), b.Index, e.gate.episodes)
 	results := make([][]result, generatedInGate+len(legs))
 	forEach(ctx, e.lanes, len(results), func(ln *lane, i int) {
 		if i >= generatedInGate {
@@ -178,3 +177,18 @@ func (e *Engine) tryUnsafe(ctx context.Context, c *scenario.Case) (r result) {
 	}
 	return r
 }
+
+// Portion returns the inputs of all that the episode with this number must send, so that a gate's shards together send each once.
+// Neighboring inputs tend to cost the same, so they go to episodes that are far apart, which balances the shards.
+func Portion[T any](all []T, number, episodes uint64) (own []T) {
+	for i, input := range all {
+		if uint64(i)*portionStride%episodes == number {
+			own = append(own, input)
+		}
+	}
+	return own
+}
+
+// portionStride is the distance between the episodes of neighboring inputs. It is a prime, so it reaches every episode unless the number of episodes is a
+// multiple of it.
+const portionStride = 7919

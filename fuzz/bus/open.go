@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/campaign/portion"
 	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
@@ -55,8 +54,8 @@ func (e *Engine) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if episodes := portion.Episodes(ctx); episodes > 0 {
-		if err := e.openGate(episodes); err != nil {
+	if env.GateEpisodes > 0 {
+		if err := e.openGate(env.GateEpisodes); err != nil {
 			return err
 		}
 	}

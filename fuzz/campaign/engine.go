@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -179,6 +180,12 @@ func EpisodeSeed(seed, index uint64) uint64 {
 type Env struct {
 	// Oracle and Target start nodes. Under --control both are the same driver. Oracle is nil for an engine that needs none.
 	Oracle, Target oracle.Driver
+	// Clock is the value of --clock.
+	Clock clock.Choice
+	// GateEpisodes is the number of a gate's episodes over all shards, or zero outside a gate.
+	GateEpisodes uint64
+	// Turn is the engine's turn in [RunInTurns], or nil.
+	Turn *Turn
 	// ReferenceKind and Unrecorded have the same meaning as in [triage.Options].
 	ReferenceKind refkind.Kind
 	Unrecorded    bool

@@ -19,6 +19,8 @@ const DefaultDuration = 10 * time.Second
 
 // Options configure a campaign.
 type Options struct {
+	// Turn is set by [RunInTurns], and nil otherwise.
+	Turn *Turn
 	Seed uint64
 	// Duration and Execs end the campaign after that time, or after that many episodes including those before a resume. Zero means no
 	// limit; if both are zero, DefaultDuration applies.

@@ -82,14 +82,18 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	defer r.decide()
 	defer r.complete()
 	plan := r.timetable(ctx)
-	r.source = queueIn(ctx).NewSource(r.tri, r.limits(plan))
+	queue := triage.NewQueue()
+	if opts.Turn != nil {
+		queue = opts.Turn.queue
+	}
+	r.source = queue.NewSource(r.tri, r.limits(plan))
 	phases, release := r.follow(r.effort.Reruns(r.source.Context(ctx)), plan)
 	defer release()
 
 	hideProgress := sync.OnceFunc(r.progress.start(r))
 	r.review(phases)
 	r.runEpisodes(phases)
-	r.awaitTriage(ctx, hideProgress)
+	r.awaitTriage(hideProgress)
 	if r.opts.Rejoin != nil {
 		r.opts.Rejoin()
 	}
@@ -112,15 +116,15 @@ func (r *runner) limits(plan timetable) triage.Limits {
 }
 
 // awaitTriage returns once all candidates are filed. Other engines take their turns meanwhile, and that time counts as theirs.
-func (r *runner) awaitTriage(ctx context.Context, hideProgress func()) {
+func (r *runner) awaitTriage(hideProgress func()) {
 	drained := make(chan struct{})
 	go func() {
 		defer close(drained)
 		r.triaging.Wait()
 		r.source.Drain()
 	}()
-	t, inTurn := timedTurn(ctx)
-	if !inTurn || closesWithin(drained, yieldAfter) || !r.mayYield() {
+	t := r.opts.Turn
+	if !t.isTimed() || closesWithin(drained, yieldAfter) || !r.mayYield() {
 		<-drained
 		return
 	}

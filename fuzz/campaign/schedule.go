@@ -127,8 +127,8 @@ func (s *schedule) turns(yield func(*participant, time.Duration) bool) {
 func (s *schedule) untilDeadline() time.Duration { return s.end.Sub(s.now()) + overtime }
 
 // newTurn returns a turn that begins now. It gets overtime only as far as each later engine keeps the time for an episode.
-func (s *schedule) newTurn(c *participant, search time.Duration) *turn {
-	t := &turn{queue: s.queue}
+func (s *schedule) newTurn(c *participant, search time.Duration) *Turn {
+	t := &Turn{queue: s.queue}
 	if s.duration == 0 {
 		return t
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/input/campaignenv"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
@@ -71,14 +70,14 @@ func (r *runner) timetable(ctx context.Context) timetable {
 		plan.firstEpisode, plan.reducing = maxStretch*d+more, plan.confirming-maxOvertime
 	}
 	plan.shrinking, plan.overtime = plan.reducing, plan.confirming
-	if t, inTurn := timedTurn(ctx); inTurn {
+	if t := r.opts.Turn; t.isTimed() {
 		r.fitToTurn(&plan, t)
 	}
 	return plan
 }
 
 // fitToTurn ends the engine's own work with its turn, and the queue's work with the whole campaign.
-func (r *runner) fitToTurn(plan *timetable, t *turn) {
+func (r *runner) fitToTurn(plan *timetable, t *Turn) {
 	limit := t.limit.Sub(plan.start)
 	lastSearch := max(limit/searchShare, limit-overtime) // the probes may have used a part of the turn
 	plan.search, plan.shrinking = min(plan.search, lastSearch), min(plan.shrinking, lastSearch)
@@ -129,11 +128,10 @@ func (r *runner) follow(ctx context.Context, plan timetable) (p phases, release 
 	context.AfterFunc(until(ctx, plan.reducing), r.tri.StopReducing)
 
 	overtime, endOvertime := context.WithCancel(ctx)
-	ctx, r.stop = context.WithCancel(withOvertime(ctx, overtime))
+	ctx, r.stop = context.WithCancel(context.WithValue(ctx, endsKey{}, ends{overtime: overtime}))
 	p.search = ctx
 	if r.opts.Duration > 0 {
-		deadlines := &campaignenv.Deadlines{Start: plan.start, Shrinking: plan.shrinking, Overtime: plan.overtime}
-		search, end := context.WithTimeout(campaignenv.With(ctx, func(env *campaignenv.Env) { env.Deadlines = deadlines }), plan.firstEpisode)
+		search, end := context.WithTimeout(context.WithValue(ctx, endsKey{}, ends{overtime, &plan}), plan.firstEpisode)
 		p.search = search
 		go r.endSearch(search, plan, end)
 	}
@@ -163,33 +161,44 @@ func (r *runner) endSearch(search context.Context, plan timetable, end func()) {
 	}
 }
 
+// ends has the further deadlines of an episode's context.
+type ends struct {
+	overtime context.Context
+	plan     *timetable // nil unless the campaign has a duration
+}
+
+type endsKey struct{}
+
+func endsOf(ctx context.Context) ends {
+	e, _ := ctx.Value(endsKey{}).(ends)
+	return e
+}
+
 // Overtime returns the context in which to ask the reference about a failure. It never ends before ctx, which is the episode's,
 // and usually lasts a few seconds longer.
 func Overtime(ctx context.Context) context.Context {
-	if overtime := campaignenv.Of(ctx).Overtime; overtime != nil {
+	if overtime := endsOf(ctx).overtime; overtime != nil {
 		return overtime
 	}
 	return ctx
 }
 
 // WithOvertime returns a context for work outside a campaign. Whatever deadline is added to it, its [Overtime] is ctx.
-func WithOvertime(ctx context.Context) context.Context { return withOvertime(ctx, ctx) }
-
-func withOvertime(ctx, overtime context.Context) context.Context {
-	return campaignenv.With(ctx, func(env *campaignenv.Env) { env.Overtime = overtime })
+func WithOvertime(ctx context.Context) context.Context {
+	return context.WithValue(ctx, endsKey{}, ends{ctx, endsOf(ctx).plan})
 }
 
 // Allows reports whether [Overtime] lasts for at least d more. ctx is the episode's.
 func Allows(ctx context.Context, d time.Duration) bool {
-	ends := campaignenv.Of(ctx).Deadlines
-	return ends == nil || ends.Overtime-time.Since(ends.Start) >= d
+	plan := endsOf(ctx).plan
+	return plan == nil || plan.overtime-time.Since(plan.start) >= d
 }
 
 // ShrinkUntil returns when an engine has to stop shrinking: after its budget, or shortly before the time is up. An episode may go on for
 // longer than that. ctx is the episode's.
 func ShrinkUntil(ctx context.Context, budget time.Duration) time.Time {
-	if ends := campaignenv.Of(ctx).Deadlines; ends != nil {
-		budget = min(budget, ends.Shrinking-time.Since(ends.Start))
+	if plan := endsOf(ctx).plan; plan != nil {
+		budget = min(budget, plan.shrinking-time.Since(plan.start))
 	}
 	return time.Now().Add(budget)
 }

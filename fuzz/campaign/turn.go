@@ -6,15 +6,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/input/campaignenv"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 )
 
-// turn is one call of [Run] in [RunInTurns]. It searches, waits for its tasks in the campaign's queue, and writes its result.
+// Turn is one call of [Run] in [RunInTurns]. It searches, waits for its tasks in the campaign's queue, and writes its result.
 //
 // Invariant: only the waiting overlaps with other turns, because the other two steps need exclusive use of the drivers and the baseline.
-type turn struct {
+type Turn struct {
 	queue *triage.Queue
 	// limit is when the engine's probes and episodes must have ended, and deadline when the campaign must. Both may be zero.
 	limit, deadline time.Time
@@ -30,24 +29,12 @@ type turn struct {
 	err     error
 }
 
-// timedTurn returns the turn of a context. ok is false if there is none, or the campaign has no duration.
-func timedTurn(ctx context.Context) (t *turn, ok bool) {
-	t, ok = campaignenv.Of(ctx).Turn.(*turn)
-	return t, ok && !t.deadline.IsZero()
-}
-
-// queueIn returns the queue of the campaign that a context belongs to.
-func queueIn(ctx context.Context) *triage.Queue {
-	if t, ok := campaignenv.Of(ctx).Turn.(*turn); ok {
-		return t.queue
-	}
-	return triage.NewQueue()
-}
+// isTimed reports whether there is a turn, and its campaign has a duration.
+func (t *Turn) isTimed() bool { return t != nil && !t.deadline.IsZero() }
 
 // start runs the turn in the background, and returns when the next turn may begin.
-func (t *turn) start(ctx context.Context, run func(context.Context) (*Summary, error)) {
+func (t *Turn) start(ctx context.Context, run func(context.Context) (*Summary, error)) {
 	t.yielded, t.drained, t.resumed, t.done = make(chan struct{}), make(chan struct{}), make(chan struct{}), make(chan struct{})
-	ctx = campaignenv.With(ctx, func(env *campaignenv.Env) { env.Turn = t })
 	ctx = register.WithClaim(ctx, t.suspended.Load)
 	go func() {
 		defer close(t.done)
@@ -60,7 +47,7 @@ func (t *turn) start(ctx context.Context, run func(context.Context) (*Summary, e
 }
 
 // yield lets other turns search until drained is closed and the scheduler resumes this one.
-func (t *turn) yield(drained <-chan struct{}) {
+func (t *Turn) yield(drained <-chan struct{}) {
 	t.suspended.Store(true)
 	close(t.yielded)
 	<-drained
@@ -70,7 +57,7 @@ func (t *turn) yield(drained <-chan struct{}) {
 }
 
 // finishWithin waits up to d for the turn's triage tasks. If they end in time, it waits for the turn's result and returns true.
-func (t *turn) finishWithin(d time.Duration) bool {
+func (t *Turn) finishWithin(d time.Duration) bool {
 	if t.suspended.Load() {
 		if !closesWithin(t.drained, d) {
 			return false
@@ -94,10 +81,9 @@ func closesWithin(c <-chan struct{}, d time.Duration) bool {
 	}
 }
 
-// SetUp makes an engine. In a turn of [RunInTurns], a build that takes the whole turn is canceled, and the engine is left out.
-func SetUp(ctx context.Context, build func(context.Context) (Engine, error)) (Engine, error) {
-	t, inTurn := timedTurn(ctx)
-	if !inTurn {
+// SetUp makes an engine. A build that takes the whole turn is canceled, and the engine is left out. t may be nil.
+func (t *Turn) SetUp(ctx context.Context, build func(context.Context) (Engine, error)) (Engine, error) {
+	if !t.isTimed() {
 		return build(ctx)
 	}
 	ctx, cancel := context.WithCancel(ctx) // the engine may keep it, so it has no deadline
@@ -115,9 +101,9 @@ func SetUp(ctx context.Context, build func(context.Context) (Engine, error)) (En
 // An engine's optional probes get 1/probeShare of its turn, so that the rest is left for episodes.
 const probeShare = 2
 
-// ForOptionalProbes returns the context for the probes that an engine can do without. ctx is that of [SetUp].
-func ForOptionalProbes(ctx context.Context) (context.Context, context.CancelFunc) {
-	if t, inTurn := timedTurn(ctx); inTurn {
+// ForOptionalProbes returns the context for the probes that an engine can do without. t may be nil.
+func (t *Turn) ForOptionalProbes(ctx context.Context) (context.Context, context.CancelFunc) {
+	if t.isTimed() {
 		return context.WithTimeout(ctx, time.Until(t.limit)/probeShare)
 	}
 	return context.WithCancel(ctx)

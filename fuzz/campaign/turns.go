@@ -30,8 +30,8 @@ type UnsuitedError string
 
 func (e UnsuitedError) Error() string { return string(e) }
 
-// Turn runs one engine's campaign, as [Run] does. Of opts, it takes Seed, Shard, Duration, Dir and Resume.
-type Turn func(ctx context.Context, engine string, opts Options) (*Summary, error)
+// TakeTurn runs one engine's campaign, as [Run] does. Of opts, it takes Turn, Seed, Shard, Duration, Dir and Resume.
+type TakeTurn func(ctx context.Context, engine string, opts Options) (*Summary, error)
 
 // Share is the part that one engine has had in a combined campaign.
 type Share struct {
@@ -52,12 +52,12 @@ type participant struct {
 	weight  float64
 	leftOut string
 	// turn is the engine's turn in progress, or nil once its result is collected.
-	turn *turn
+	turn *Turn
 }
 
 // RunInTurns shares a campaign's time among engines, by what each is still finding, and writes and prints one summary. Each engine has a campaign
 // of its own, which every turn resumes. opts.Execs applies to each engine; if it is set, each gets a single turn.
-func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) (*Summary, error) {
+func RunInTurns(ctx context.Context, engines []string, turn TakeTurn, opts Options) (*Summary, error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}
@@ -68,7 +68,7 @@ func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) 
 	out := newProgress(opts)
 	failed := takeTurns(ctx, all, opts, func(ctx context.Context, c *participant, d time.Duration) (*Summary, error) {
 		own := opts
-		own.Duration, own.Dir, own.Resume = d, filepath.Join(dir, enginesDir, c.name), ""
+		own.Turn, own.Duration, own.Dir, own.Resume = c.turn, d, filepath.Join(dir, enginesDir, c.name), ""
 		if c.last != nil {
 			own.Resume = filepath.Join(own.Dir, "latest")
 		}

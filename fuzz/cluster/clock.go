@@ -21,7 +21,7 @@ import (
 // chooseMeans decides what the generated schedules may use, such as virtual time and new addresses for nodes. For a schedule that the user has given,
 // it decides between real and virtual time.
 func (e *Engine) chooseMeans(ctx context.Context) error {
-	choice, given := clock.Chosen(ctx), e.opts.Schedule
+	choice, given := e.clock, e.opts.Schedule
 	e.means.Addresses = !slices.ContainsFunc(e.servers(), func(s *live.Server) bool { return !s.CanMove() })
 	e.means.IPs = e.means.Addresses && e.drawsIPs()
 	switch {
@@ -93,7 +93,7 @@ func (e *Engine) enableTurns(ctx context.Context) error {
 // probe only starts the server, and does not check that runs repeat exactly.
 func (e *Engine) forProbe(ctx context.Context, s *live.Server) *virtual.Build {
 	probe, side := live.ProbeSchedule(), live.Side{Old: s, New: s, Reference: s != e.target.New}
-	if given := e.opts.Schedule; clock.Chosen(ctx) == clock.Virtual || given != nil && !bytes.Equal(marshal(given), marshal(probe)) {
+	if given := e.opts.Schedule; e.clock == clock.Virtual || given != nil && !bytes.Equal(marshal(given), marshal(probe)) {
 		return s.Startable(ctx)
 	}
 	report := func(ran *sim.Schedule, run *record.Run) {

@@ -48,6 +48,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -69,6 +70,8 @@ type Engine struct {
 	// no change of IP addresses. lost are the faults that are skipped because of the target.
 	LeftOut []string
 	lost    []campaign.Lack
+	// clock is the value of --clock.
+	clock clock.Choice
 	// means is what the schedules may use.
 	means plan.Means
 	// reference detects the known bugs of the oracle, and load is the machine load that its clusters observe.
@@ -90,7 +93,7 @@ type Engine struct {
 
 // New probes the servers. Without an oracle, the checks alone decide.
 func New(ctx context.Context, env campaign.Env, opts Options) (_ *Engine, err error) {
-	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, register: register.Of(env.Oracle, env.Target)}
+	e := &Engine{opts: opts, clock: env.Clock, baseline: env.Baseline, run: live.Run, register: register.Of(env.Oracle, env.Target)}
 	if env.Oracle != nil {
 		e.referenceKind = env.ReferenceKind.ForFuzzer(true)
 	}

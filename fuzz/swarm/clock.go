@@ -19,7 +19,7 @@ import (
 
 // chooseClocks enables virtual time for both builds or for neither.
 func (e *Engine) chooseClocks(ctx context.Context) (draw.Clocks, error) {
-	choice := clock.Chosen(ctx)
+	choice := e.env.Clock
 	if choice == clock.Real {
 		return draw.OnlyReal, nil
 	}
@@ -57,7 +57,7 @@ func (e *Engine) probeClocks(ctx context.Context) virtual.Probed {
 
 // forProbe leaves out the check that runs repeat exactly if the user or a saved trace asks for virtual time.
 func (e *Engine) forProbe(ctx context.Context, s *drive.Server, build runner) *virtual.Build {
-	if saved := e.opts.Trace; clock.Chosen(ctx) == clock.Virtual || saved != nil && nameOf(saved) != nameOf(drive.ProbeTrace()) {
+	if saved := e.opts.Trace; e.env.Clock == clock.Virtual || saved != nil && nameOf(saved) != nameOf(drive.ProbeTrace()) {
 		return s.Startable(ctx)
 	}
 	report := func(res *drive.Result) {
@@ -80,13 +80,13 @@ func (e *Engine) forProbe(ctx context.Context, s *drive.Server, build runner) *v
 // chooseClockOfSaved is for a saved trace, which keeps its own clock unless the user names another.
 func (e *Engine) chooseClockOfSaved(ctx context.Context) error {
 	t := e.opts.Trace
-	if clock.Chosen(ctx) == clock.Virtual && !t.Virtual {
+	if e.env.Clock == clock.Virtual && !t.Virtual {
 		t = t.InVirtualTime(1)
 	}
 	if !t.Virtual && !e.env.Bugs.IsStored() { // the stored bugs have their own clocks
 		return nil
 	}
-	if t.Virtual && drive.NeedsRealTime(t) && clock.Chosen(ctx) != clock.Real {
+	if t.Virtual && drive.NeedsRealTime(t) && e.env.Clock != clock.Real {
 		return errors.New("a trace with TLS, threads, load or reset cannot run in virtual time; use --clock real")
 	}
 	clocks, err := e.chooseClocks(ctx)

@@ -57,7 +57,7 @@ func (e *Engine) parse(ctx context.Context, file string, text []byte) (subject.I
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if e.opts.Trace != nil {
-		t = e.onChosenClock(ctx, t)
+		t = e.onChosenClock(t)
 	}
 	in := e.newInput(t)
 	in.saved = savedRunOf(text)
@@ -65,8 +65,8 @@ func (e *Engine) parse(ctx context.Context, file string, text []byte) (subject.I
 }
 
 // onChosenClock applies --clock to a saved trace.
-func (e *Engine) onChosenClock(ctx context.Context, t *trace.Trace) *trace.Trace {
-	switch choice := clock.Chosen(ctx); {
+func (e *Engine) onChosenClock(t *trace.Trace) *trace.Trace {
+	switch choice := e.env.Clock; {
 	case choice == clock.Real:
 		return t.InRealTime()
 	case choice == clock.Virtual && !t.Virtual && !drive.NeedsRealTime(t):

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
@@ -86,7 +85,7 @@ const tooSlow = "a quiet cluster of the reference was not ready in time; a longe
 func (e *Engine) runQuiet(ctx context.Context, all ...*quiet) {
 	_, pool := e.decider()
 	var wg sync.WaitGroup
-	limited, cancel := campaign.ForOptionalProbes(ctx)
+	limited, cancel := e.env.Turn.ForOptionalProbes(ctx)
 	defer cancel()
 	for _, q := range all {
 		own := ctx

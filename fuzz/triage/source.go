@@ -5,7 +5,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/input/campaignenv"
 	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
@@ -50,12 +49,14 @@ func (q *Queue) NewSource(t *Triage, l Limits) *Source {
 
 // Context returns the context for the episodes and the tasks of the source.
 func (s *Source) Context(ctx context.Context) context.Context {
-	return campaignenv.With(ctx, func(env *campaignenv.Env) { env.Source = s })
+	return context.WithValue(ctx, sourceKey{}, s)
 }
+
+type sourceKey struct{}
 
 // sourceIn returns the source in ctx. Outside a campaign, it returns a new source with its own queue.
 func sourceIn(ctx context.Context) *Source {
-	if s, ok := campaignenv.Of(ctx).Source.(*Source); ok {
+	if s, ok := ctx.Value(sourceKey{}).(*Source); ok {
 		return s
 	}
 	return NewQueue().NewSource(nil, Limits{Workers: 1, Episodes: 1})

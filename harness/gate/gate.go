@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
 // DefaultRetries is how often a case that did not pass is retried, unless the user says otherwise.
@@ -46,6 +47,8 @@ type Options struct {
 	Without feature.Set
 	// Slowdown is how many times longer than usual to wait for the servers. Zero leaves it to the probe.
 	Slowdown int
+	// Clock is the clock on which all traces and schedules run. Zero leaves it to a probe.
+	Clock clock.Choice
 	// Fuzzing opens the sides for a campaign. The baselines then apply to findings instead of cases, and the probe skips what only cases need.
 	Fuzzing bool
 	// NoProbe makes Open skip the probe, and assume that the target has every feature.

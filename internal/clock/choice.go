@@ -1,11 +1,6 @@
 package clock
 
-import (
-	"context"
-	"errors"
-
-	"github.com/slotdiff/slotdiff/internal/runenv"
-)
+import "errors"
 
 // Choice is the value of --clock. The zero value leaves it to a probe.
 type Choice string
@@ -28,14 +23,6 @@ func (c *Choice) Set(value string) error {
 	}
 	return nil
 }
-
-// Choose returns a context with the user's choice.
-func Choose(ctx context.Context, c Choice) context.Context {
-	return runenv.With(ctx, func(env *runenv.Env) { env.ClockChoice = string(c) })
-}
-
-// Chosen returns what [Choose] has set.
-func Chosen(ctx context.Context) Choice { return Choice(runenv.Of(ctx).ClockChoice) }
 
 const (
 	// LeftOut begins the line that says why a swarm has stayed in real time.

@@ -16,8 +16,6 @@ import (
 //
 // A part of a run may work in a changed copy. For example, one episode has a virtual Clock, and the reference is opened without Counters.
 type Env struct {
-	// ClockChoice is the value of --clock: "real", "virtual", or empty to let a probe decide (clock.Choose).
-	ClockChoice string
 	// Clock is the servers' virtual time, or nil for real time (clock.With).
 	Clock Clock
 	// Scheduler runs the server that starts next in virtual time. It is nil in real time (clock.WithScheduler).
@@ -54,8 +52,6 @@ type Env struct {
 	// TargetFirst lets the target start its servers, and begin each step, before the reference. It is set for every other rerun of two builds,
 	// and runner.Run reads it (judge.Try).
 	TargetFirst bool
-	// GateEpisodes is the number of a gate's episodes over all shards, or zero outside a gate. bus.Open reads it (portion.Among).
-	GateEpisodes uint64
 }
 
 type key struct{}

@@ -193,7 +193,7 @@ func TestNoTurnTakesTheTimeOfOthers(t *testing.T) {
 			o, began := options(t, quiet()), time.Now()
 			o.Execs, o.Duration, o.Triage.ReferenceKind = 0, tc.duration, refkind.OtherBuild
 			turn := func(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
-				eng, err := campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
+				eng, err := o.Turn.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
 					if name != "a" || o.Resume != "" {
 						return lateEngine{}, nil
 					}
@@ -226,8 +226,8 @@ func TestOptionalProbesLeaveTimeForEpisodes(t *testing.T) {
 		o := options(t, quiet())
 		o.Execs, o.Duration, o.Triage.ReferenceKind = 0, 30*time.Second, refkind.OtherBuild
 		turn := func(ctx context.Context, _ string, o campaign.Options) (*campaign.Summary, error) {
-			eng, err := campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
-				endless, cancel := campaign.ForOptionalProbes(ctx)
+			eng, err := o.Turn.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
+				endless, cancel := o.Turn.ForOptionalProbes(ctx)
 				defer cancel()
 				<-endless.Done()
 				return lateEngine{}, ctx.Err()
@@ -250,7 +250,7 @@ func TestFirstEpisodeOutlastsItsTurn(t *testing.T) {
 		o := options(t, quiet())
 		o.Execs, o.Duration, o.Triage.ReferenceKind = 0, 30*time.Second, refkind.OtherBuild
 		turn := func(ctx context.Context, _ string, o campaign.Options) (*campaign.Summary, error) {
-			eng, err := campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
+			eng, err := o.Turn.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
 				probes, cancel := context.WithTimeout(ctx, 26*time.Second) // the first turn may take 27
 				defer cancel()
 				<-probes.Done()

@@ -12,7 +12,9 @@ import (
 
 // contextKeys are all the keys under which a value travels in a context, each as its package and its type.
 var contextKeys = []string{
-	"fuzz/input/campaignenv.key",
+	"fuzz/campaign.endsKey",
+	"fuzz/input/effort.timerKey",
+	"fuzz/triage.sourceKey",
 	"internal/resources.cancelKey",
 	"internal/runenv.key",
 	"harness/observe/feature.sidesKey",

@@ -8,7 +8,6 @@ import (
 	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/campaign/portion"
 	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence/overview"
@@ -52,7 +51,8 @@ func openBus(ctx, limited context.Context, p *phase, opts *campaign.Options) (_ 
 	if !p.followsCases() {
 		lanes = min(lanes, lanesPerCPU*resources.CPUs())
 	}
-	engine, err := bus.Open(portion.Among(ctx, p.Episodes), env, lanes)
+	env.GateEpisodes = p.Episodes
+	engine, err := bus.Open(ctx, env, lanes)
 	if err != nil {
 		return nil, err
 	}

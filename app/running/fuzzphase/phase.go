@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
@@ -47,6 +48,7 @@ type Options struct {
 	Campaign campaign.Options
 	// Change is the diff from the base commit to the target's source. It is empty if that is not known.
 	Change string
+	Clock  clock.Choice
 	// AllowAdditions is --allow-additions. MeasuresCoverage is set if the run measures the coverage of the cases. Public is set if anybody may read
 	// the output, which then must not name the bugs of released builds.
 	AllowAdditions, MeasuresCoverage, Public bool

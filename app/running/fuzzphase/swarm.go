@@ -32,7 +32,7 @@ var swarmFuzzer = fuzzer{name: "swarm", results: overview.SwarmResults, slowEpis
 func swarmEnv(p *phase) campaign.Env {
 	s := p.Suite
 	env := campaign.Env{
-		Oracle: s.Oracle, Target: s.Target, ReferenceKind: refkind.OtherBuild, Unrecorded: true, Baseline: s.Baseline,
+		Oracle: s.Oracle, Target: s.Target, ReferenceKind: refkind.OtherBuild, Unrecorded: true, Baseline: s.Baseline, Clock: p.Clock,
 		Server: s.Probed.Server, Reference: s.Probed.Reference.Server, Hook: s.Probed.Hook, Change: p.Change, Bugs: bugs.InMemory(false).ForCampaign(),
 	}
 	switch runsAlone := env.Hook == "" && env.Reference.Lacks&(feature.Admin|feature.Meet) != 0; {

@@ -6,8 +6,6 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
-
-	"github.com/slotdiff/slotdiff/fuzz/input/campaignenv"
 )
 
 // Meter sums up work. The zero value has none.
@@ -15,38 +13,46 @@ type Meter struct{ search, reruns atomic.Int64 }
 
 // Reruns returns a context whose work counts as reruns.
 func (m *Meter) Reruns(ctx context.Context) context.Context {
-	return with(ctx, &campaignenv.Timer{Sum: &m.reruns})
+	return with(ctx, &timer{sum: &m.reruns})
 }
 
 // Search returns a context whose work counts as search.
 func (m *Meter) Search(ctx context.Context) context.Context {
-	return with(ctx, &campaignenv.Timer{Sum: &m.search})
+	return with(ctx, &timer{sum: &m.search})
 }
 
-func with(ctx context.Context, timer *campaignenv.Timer) context.Context {
-	return campaignenv.With(ctx, func(env *campaignenv.Env) { env.Timer = timer })
+// timer measures one piece of work. sum receives the time in nanoseconds, unless nested is set because a timer within this one has added its own.
+type timer struct {
+	sum    *atomic.Int64
+	nested atomic.Bool
+}
+
+type timerKey struct{}
+
+func with(ctx context.Context, t *timer) context.Context {
+	return context.WithValue(ctx, timerKey{}, t)
 }
 
 // Begin starts a timer, and end stops it. If timers nest, only the innermost counts. With a nested timer, an engine can leave out the time for which
 // its inputs only wait for their turn. Outside a campaign, Begin does nothing.
 func Begin(ctx context.Context) (_ context.Context, end func()) {
-	outer := campaignenv.Of(ctx).Timer
-	if outer == nil {
+	outer, ok := ctx.Value(timerKey{}).(*timer)
+	if !ok {
 		return ctx, func() {}
 	}
-	outer.Nested.Store(true)
-	own, began := &campaignenv.Timer{Sum: outer.Sum}, time.Now()
+	outer.nested.Store(true)
+	own, began := &timer{sum: outer.sum}, time.Now()
 	return with(ctx, own), func() {
-		if !own.Nested.Load() {
-			own.Sum.Add(int64(time.Since(began)))
+		if !own.nested.Load() {
+			own.sum.Add(int64(time.Since(began)))
 		}
 	}
 }
 
 // Defer stops counting ctx's own time; only nested Begin calls count. An episode that is cut off while it waits then adds no work.
 func Defer(ctx context.Context) {
-	if outer := campaignenv.Of(ctx).Timer; outer != nil {
-		outer.Nested.Store(true)
+	if outer, ok := ctx.Value(timerKey{}).(*timer); ok {
+		outer.nested.Store(true)
 	}
 }
 

@@ -1,4 +1,4 @@
-package portion
+package bus
 
 import (
 	"slices"
@@ -10,7 +10,7 @@ func TestEachInputHasOneEpisode(t *testing.T) {
 	for _, episodes := range []uint64{1, 3, 10, 32} {
 		var sent []int
 		for n := range episodes {
-			own := Of(all, n, episodes)
+			own := Portion(all, n, episodes)
 			if sent = append(sent, own...); len(own) > 1+len(all)/int(episodes) {
 				t.Errorf("episode %d of %d has %v", n, episodes, own)
 			}
