@@ -24,7 +24,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 // executed is what [execute] returns: the results of the cases, the fuzzers and the other checks. Every result in it has been added to the run
@@ -53,7 +52,6 @@ type executed struct {
 
 // execute is the third phase of [Run]. It runs the cases, with the fuzzers beside them, and then whatever else needs a server.
 func execute(ctx context.Context, r *opened) *executed {
-	ctx = breakpoints.With(ctx, r.search.Breakpoints()) // the judge checks whether the breakpoints have caused a failure
 	e := &executed{out: r.printHead(ctx)}
 	if r.replay != nil && r.replay.before != nil {
 		e.out.Note(r.replay.before(ctx, r.suite))

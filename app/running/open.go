@@ -133,8 +133,7 @@ func (r *opened) openServers(ctx context.Context) (*linecov.Base, error) {
 	r.markSpentEntries(ctx, rules.Baseline, base)
 	wanted := r.Untested
 	wanted.ListsNames = r.everyProfile && !r.Servers.Control
-	var measured context.Context
-	if measured, r.search, err = untested.Begin(ctx, wanted, r.breakpointBase(ctx, base)); err != nil {
+	if r.search, err = untested.Begin(ctx, wanted, r.breakpointBase(ctx, base)); err != nil {
 		return nil, err
 	}
 	if r.episodes.Swarm.Searches() {
@@ -144,7 +143,8 @@ func (r *opened) openServers(ctx context.Context) (*linecov.Base, error) {
 	if r.Command == commandRun {
 		sides.Oracle = r.Servers.Oracle // keep --oracle none, so that it is refused and not taken for the recording
 	}
-	r.suite, err = rules.Open(measured, sides)
+	sides.Counters, sides.Breakpoints = r.search.Instruments()
+	r.suite, err = rules.Open(ctx, sides)
 	return base, err
 }
 

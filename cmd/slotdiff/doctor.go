@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
+	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
 func doctorCommand() *cobra.Command {
@@ -49,7 +50,7 @@ as addr:, and refuses one that is in use.`,
 			if err != nil {
 				return err
 			}
-			s, err := rules.Open(ctx, gate.Servers{Oracle: gate.Recorded, Target: target, Progress: say})
+			s, err := rules.Open(ctx, gate.Servers{Oracle: gate.Recorded, Target: target, Extras: process.Extras{Progress: say}})
 			if err != nil {
 				return err
 			}

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
 // clusterFuzz holds the flags of fuzz cluster, and the engine and the server of --upgrade-from that the command has
@@ -125,7 +126,7 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 	if c.upgradeFrom == "" {
 		return nil
 	}
-	old, err := gate.OpenSpec(ctx, "--upgrade-from", c.upgradeFrom, reporting.Lines(c.cmd.ErrOrStderr()))
+	old, err := gate.OpenSpec(ctx, "--upgrade-from", c.upgradeFrom, process.Extras{Progress: reporting.Lines(c.cmd.ErrOrStderr())})
 	if err == nil && old.Recorded() {
 		return errors.New("--upgrade-from: a recording cannot be upgraded; name a server")
 	} else if err == nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
 func recordCommand() *cobra.Command {
@@ -61,7 +62,7 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 				return err
 			}
 			job.Out, job.Warn = safetext.Writer{W: cmd.OutOrStdout()}, reporting.Lines(cmd.ErrOrStderr())
-			chosen, err := gate.OpenSpec(ctx, "--oracle", server, job.Warn)
+			chosen, err := gate.OpenSpec(ctx, "--oracle", server, process.Extras{Progress: job.Warn})
 			if err != nil {
 				return err
 			}

@@ -9,9 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 	"github.com/slotdiff/slotdiff/oracle/choose"
-	"github.com/slotdiff/slotdiff/oracle/counters"
+	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/references"
 )
 
@@ -27,7 +26,8 @@ type Servers struct {
 	Oracle, Target string
 	Control        bool // the target is a second instance of the oracle
 	Pace           int  // how many times as fast as real time the target's clock runs; 0 picks a default
-	Progress       func(string)
+	// Extras apply to both sides, but only the target is measured.
+	process.Extras
 }
 
 // Sides are the drivers of a run.
@@ -62,8 +62,9 @@ func (e *FlagError) Unwrap() error { return e.Err }
 
 // OpenSides opens both sides, whose failures a register records. In a control run they share one driver, which starts separate nodes for each.
 func OpenSides(ctx context.Context, o Servers) (*Sides, error) {
-	unmeasured := breakpoints.With(counters.With(ctx, nil), breakpoints.In(ctx).Inert()) // only the target's coverage counts
-	chosen, err := OpenSpec(unmeasured, "--oracle", o.Oracle, o.Progress)
+	unmeasured := o.Extras
+	unmeasured.Counters, unmeasured.Breakpoints = nil, o.Breakpoints.Inert()
+	chosen, err := OpenSpec(ctx, "--oracle", o.Oracle, unmeasured)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +99,7 @@ func OpenSides(ctx context.Context, o Servers) (*Sides, error) {
 		}
 		out.Pace = o.Pace
 	}
-	target, err := OpenSpec(ctx, "--target", o.Target, o.Progress)
+	target, err := OpenSpec(ctx, "--target", o.Target, o.Extras)
 	if err == nil && target.Recorded() {
 		err = &FlagError{
 			Flag: "--target", Value: "recorded",
@@ -109,6 +110,7 @@ func OpenSides(ctx context.Context, o Servers) (*Sides, error) {
 		return nil, errors.Join(err, out.Close())
 	}
 	failures := register.New()
+	failures.Target.Breakpoints = o.Breakpoints
 	out.Oracle, out.Target = failures.Reference.Watch(out.Oracle), failures.Target.Watch(target.Driver)
 	return out, nil
 }
@@ -171,12 +173,12 @@ func (s *Sides) Details() string {
 }
 
 // OpenSpec opens the server that a flag names.
-func OpenSpec(ctx context.Context, flag, spec string, progress func(string)) (*choose.Choice, error) {
+func OpenSpec(ctx context.Context, flag, spec string, extras process.Extras) (*choose.Choice, error) {
 	parsed, err := oracle.ParseSpec(spec)
 	if err != nil {
 		return nil, &FlagError{Flag: flag, Err: err}
 	}
-	c, err := choose.Open(ctx, parsed, progress)
+	c, err := choose.Open(ctx, parsed, extras)
 	if err != nil {
 		return nil, &FlagError{Flag: flag, Err: err}
 	}

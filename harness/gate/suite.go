@@ -24,7 +24,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
-	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/external"
 )
 
@@ -49,7 +48,8 @@ type Suite struct {
 // Open starts the sides and probes the target. A control is not probed, because its target is the reference itself. The caller must close the suite.
 func (g *Gate) Open(ctx context.Context, o Servers) (*Suite, error) {
 	ctx = slowdown.With(ctx, g.opts.Slowdown)
-	opened, err := OpenSides(crash.WantLeaks(ctx), o)
+	o.WantLeaks = true
+	opened, err := OpenSides(ctx, o)
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 // Only the target has breakpoints on its changed lines, so a failure that the breakpoints cause would look like a new bug of the target.
@@ -18,7 +17,7 @@ func CausedByBreakpoints(ctx context.Context, in Input, o Observation) (_ Trial,
 		got := in.Rerun(ctx).Target
 		return got.Failure == want || got.Unfinished // a fuzzer may notice one death in several ways
 	}
-	if !in.Pools(o) || !breakpoints.In(ctx).Cause(ctx, string(want), shows) {
+	if !in.Pools(o) || !in.Register.Target.Breakpoints.Cause(ctx, string(want), shows) {
 		return Trial{}, false
 	}
 	Enter(in.Register, want, outcome.Breakpoints)
@@ -30,7 +29,7 @@ func CausedByBreakpoints(ctx context.Context, in Input, o Observation) (_ Trial,
 func (c *Case) failsForBreakpoints(ctx context.Context, r *verdict.Result) bool {
 	for _, f := range failures(r, verdict.Target) {
 		shows := func(ctx context.Context) bool { return find(c.Rerun(ctx), verdict.Target, f.Failure).step != nil }
-		if breakpoints.In(ctx).Cause(ctx, string(f.Failure), shows) {
+		if c.Register.Target.Breakpoints.Cause(ctx, string(f.Failure), shows) {
 			Enter(c.Register, f.Failure, outcome.Breakpoints)
 			return true
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
-	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 // Case has the functions that rerun a case, so that the judge can rule on what it showed.
@@ -46,6 +45,7 @@ type Case struct {
 	reruns, references, targets pool
 	trials                      outcome.Trials
 	failed                      bool               // a step of the case already counts against the target
+	withoutBreakpoints          bool               // breakpoints have caused a failure, so the case is repeated without them
 	masks                       map[int]noise.Mask // the noise that is masked in all runs of the case, by line
 }
 
@@ -123,8 +123,9 @@ func observations(r *verdict.Result) (out []observation) {
 // cannot hide another failure.
 func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Result {
 	c.Register = cmp.Or(c.Register, register.New())
-	if c.failsForBreakpoints(ctx, first) {
-		res := c.Decide(breakpoints.With(ctx, nil), c.Rerun(ctx))
+	if !c.withoutBreakpoints && c.failsForBreakpoints(ctx, first) {
+		c.withoutBreakpoints = true
+		res := c.Decide(ctx, c.Rerun(ctx))
 		res.Facts.Add(outcome.Breakpoints, 1)
 		return res
 	}

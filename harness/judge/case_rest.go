@@ -51,6 +51,7 @@ func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Res
 // copySettingsTo copies the settings of c to next, which is a variant of the same case, and returns next.
 func (c *Case) copySettingsTo(next *Case) *Case {
 	next.Retries, next.Parallel, next.Confirmed, next.Register, next.failed = c.Retries, c.Parallel, c.Confirmed, c.Register, c.failed
+	next.withoutBreakpoints = c.withoutBreakpoints
 	return next
 }
 

@@ -45,31 +45,3 @@ type TLS struct {
 	// Stalls is set for a peer that begins a handshake and never ends it.
 	Stalls bool
 }
-
-// Counters collects the code coverage counters of servers. It is what a driver needs of a *counters.Store.
-type Counters interface {
-	// Env returns the variables that make a process write its counters to the store when it exits.
-	Env() []string
-	// Save adds the coverage counters of a running process to the store, and reports whether the process has any.
-	Save(pid int) bool
-	// Ended records that a server has ended, and what became of its coverage counters.
-	Ended(CountersFate)
-	// Collect adds up the coverage files of the processes that have exited.
-	Collect()
-}
-
-// CountersFate says what became of a server's coverage counters when the server ended.
-type CountersFate int
-
-// The values of [CountersFate].
-const (
-	CountersKept    CountersFate = iota // they were saved, or the server wrote them
-	CountersCrashed                     // the server crashed, and so wrote none
-	CountersLost                        // the counters are missing for any other reason
-)
-
-// Breakpoints gives servers the breakpoints on their changed lines. It is what a driver needs of a *breakpoints.Set.
-type Breakpoints interface {
-	// Env returns the environment of a server that starts in ctx, given its usual one.
-	Env(ctx context.Context, usual []string) []string
-}

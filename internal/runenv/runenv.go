@@ -1,5 +1,5 @@
-// Package runenv has what is fixed for a run, as one struct. The struct travels in a context, because released signatures such as
-// oracle.Driver.Start, client.Dial and runner.Run have no other argument that could take it. An option that can be an argument does not belong here.
+// Package runenv has what is fixed for a run, as one struct. The struct travels in a context, because every connection and every start of a server
+// reads it. An option that can be an argument does not belong here.
 //
 // The package only holds the values. The comment of each field names, in parentheses, the function that sets the field. That function's package gives
 // the value its effect.
@@ -11,10 +11,10 @@ import (
 	"net/netip"
 )
 
-// Env is the environment in which a run starts servers and talks to them. The zero value stands for real time, plain TCP on loopback, the usual
-// time limits and no instruments.
+// Env is the environment in which a run starts servers and talks to them. The zero value stands for real time, plain TCP on loopback and the usual
+// time limits.
 //
-// A part of a run may work in a changed copy. For example, one episode has a virtual Clock, and the reference is opened without Counters.
+// A part of a run may work in a changed copy. For example, one episode has a virtual Clock.
 type Env struct {
 	// Clock is the servers' virtual time, or nil for real time (clock.With).
 	Clock Clock
@@ -39,15 +39,8 @@ type Env struct {
 	// Isolated is set in a network namespace that has only loopback, where servers may be given any address (loopback.Isolated).
 	Isolated bool
 
-	// Counters receives the coverage counters of a driver's servers. The driver reads the field when it is opened. It may be nil (counters.With).
-	Counters Counters
-	// Breakpoints finds the lines that a driver's servers execute. The driver reads the field when it is opened. It may be nil (breakpoints.With).
-	Breakpoints Breakpoints
 	// BreakpointTable is the file in which the servers of one episode mark their hits. If it is empty, they use the common table (breakpoints.Set.Watch).
 	BreakpointTable string
-	// WantLeaks makes a driver end the servers of a sanitizer build cleanly, so that they report leaks. The driver reads the field when it is
-	// opened (crash.WantLeaks).
-	WantLeaks bool
 
 	// TargetFirst lets the target start its servers, and begin each step, before the reference. It is set for every other rerun of two builds,
 	// and runner.Run reads it (judge.Try).

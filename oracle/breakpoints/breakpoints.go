@@ -90,22 +90,6 @@ func (s *Set) Inert() *Set {
 
 func (s *Set) library() string { return filepath.Join(s.dir, "breakpoint.so") }
 
-// With returns a context in which drivers give their servers the breakpoints of s. If s is nil, the servers get no breakpoints.
-func With(ctx context.Context, s *Set) context.Context {
-	return runenv.With(ctx, func(env *runenv.Env) {
-		env.Breakpoints = nil // an interface that holds a nil pointer is not nil
-		if s != nil {
-			env.Breakpoints = s
-		}
-	})
-}
-
-// In returns the breakpoints that [With] has put into ctx, or nil.
-func In(ctx context.Context) *Set {
-	s, _ := runenv.Of(ctx).Breakpoints.(*Set)
-	return s
-}
-
 // Env returns usual, the environment of a server, with the variables added that preload the library. If ctx comes from [Set.Watch], the server
 // reports to that watch. s may be nil.
 func (s *Set) Env(ctx context.Context, usual []string) []string {

@@ -13,7 +13,6 @@ import (
 	"runtime/debug"
 
 	"github.com/slotdiff/slotdiff/internal/fileutil"
-	"github.com/slotdiff/slotdiff/internal/runenv"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
@@ -46,7 +45,7 @@ type Driver struct {
 }
 
 // Open finds or builds the program and returns a driver for it.
-func Open(ctx context.Context, progress func(string)) (_ *Driver, err error) {
+func Open(ctx context.Context, extras process.Extras) (_ *Driver, err error) {
 	d := new(Driver)
 	defer func() {
 		if err != nil {
@@ -56,7 +55,7 @@ func Open(ctx context.Context, progress func(string)) (_ *Driver, err error) {
 	bin := process.Binary{Env: os.Environ(), Source: "cmd/slotnode"}
 	var exe string
 	if !canBeNode || insideCheckout() {
-		if exe, err = d.build(ctx); err != nil {
+		if exe, err = d.build(ctx, extras.Counters != nil); err != nil {
 			return nil, err
 		}
 	} else {
@@ -69,21 +68,21 @@ func Open(ctx context.Context, progress func(string)) (_ *Driver, err error) {
 		bin.Source = "this program"
 		bin.Env = append(bin.Env, asNode+"=1")
 	}
-	d.Driver, err = openProgram(ctx, exe, bin, progress)
+	d.Driver, err = openProgram(ctx, exe, bin, extras)
 	return d, err
 }
 
 // OpenProgram returns a driver for an existing build of cmd/slotnode, such as one with injected faults. env is added to the environment of
 // its processes.
 func OpenProgram(ctx context.Context, exe string, env []string, progress func(string)) (*Driver, error) {
-	inner, err := openProgram(ctx, exe, process.Binary{Env: append(os.Environ(), env...), Source: exe}, progress)
+	inner, err := openProgram(ctx, exe, process.Binary{Env: append(os.Environ(), env...), Source: exe}, process.Extras{Progress: progress})
 	if err != nil {
 		return nil, fmt.Errorf("bundled node: %w", err)
 	}
 	return &Driver{Driver: inner}, nil
 }
 
-func openProgram(ctx context.Context, exe string, bin process.Binary, progress func(string)) (_ *process.Driver, err error) {
+func openProgram(ctx context.Context, exe string, bin process.Binary, extras process.Extras) (_ *process.Driver, err error) {
 	if bin.Digest == "" {
 		if bin.Digest, err = fileutil.Digest(exe); err != nil {
 			return nil, err
@@ -91,12 +90,12 @@ func openProgram(ctx context.Context, exe string, bin process.Binary, progress f
 	}
 	bin.Argv = []string{exe}
 	return process.Open(ctx, process.Options{
-		Binary:   bin,
-		Hosting:  &process.Hosting{Argv: []string{exe, "--hosted"}}, // see HostedFlag in node/server
-		How:      oracle.Bundled,
-		Rename:   Product,
-		BuildID:  revision(),
-		Progress: progress,
+		Binary:  bin,
+		Hosting: &process.Hosting{Argv: []string{exe, "--hosted"}}, // see HostedFlag in node/server
+		How:     oracle.Bundled,
+		Rename:  Product,
+		BuildID: revision(),
+		Extras:  extras,
 	})
 }
 
@@ -112,11 +111,11 @@ func (d *Driver) closeBuilt() error {
 
 // build compiles cmd/slotnode in the module of the working directory and returns its path.
 // Each run executes its own hard link, which a later build does not affect.
-func (d *Driver) build(ctx context.Context) (exe string, err error) {
+func (d *Driver) build(ctx context.Context, withCoverage bool) (exe string, err error) {
 	if d.built, _, err = rundir.OpenOnDisk(); err != nil {
 		return "", err
 	}
-	kept, err := compile(ctx, "slotnode", runenv.Of(ctx).Counters != nil)
+	kept, err := compile(ctx, "slotnode", withCoverage)
 	if err != nil {
 		return "", err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
 // The running executable started again as a node. It needs a process in which Main
@@ -26,7 +27,7 @@ func TestReexec(t *testing.T) {
 		}
 		return
 	}
-	d, err := bundled.Open(t.Context(), func(s string) { t.Errorf("said %q", s) })
+	d, err := bundled.Open(t.Context(), process.Extras{Progress: func(s string) { t.Errorf("said %q", s) }})
 	if err != nil {
 		t.Fatal(err)
 	}

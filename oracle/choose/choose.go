@@ -41,12 +41,11 @@ func (c *Choice) Substitute() bool {
 	return unnamed && !c.Recorded() && !c.Identity.SameRelease(oracle.RecordedRelease())
 }
 
-// Open opens the driver that spec selects. progress, which may be nil, receives status lines during slow steps. The caller closes
-// Choice.Driver.
-func Open(ctx context.Context, spec oracle.Spec, progress func(string)) (*Choice, error) {
+// Open opens the driver that spec selects. The caller closes Choice.Driver.
+func Open(ctx context.Context, spec oracle.Spec, extras process.Extras) (*Choice, error) {
 	c := &Choice{Spec: spec}
 	if spec.Kind == oracle.SpecAuto || spec.Kind == oracle.SpecLive {
-		return c, c.firstAvailable(ctx, progress)
+		return c, c.firstAvailable(ctx, extras)
 	}
 	if spec.Kind == oracle.SpecRecorded {
 		c.record("as requested")
@@ -55,7 +54,7 @@ func Open(ctx context.Context, spec oracle.Spec, progress func(string)) (*Choice
 	if spec.Kind == oracle.SpecNone {
 		return nil, errors.New("none names no server, and only slotdiff fuzz and its findings can do without a reference")
 	}
-	d, err := open(ctx, spec, progress)
+	d, err := open(ctx, spec, extras)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", spec, err)
 	}
@@ -80,14 +79,14 @@ func (c *Choice) refuseSubstitute() error {
 }
 
 // firstAvailable picks a container, a process, or the recorded answers if they may stand in.
-func (c *Choice) firstAvailable(ctx context.Context, progress func(string)) error {
+func (c *Choice) firstAvailable(ctx context.Context, extras process.Extras) error {
 	var not []string
 	kinds := []oracle.SpecKind{oracle.SpecContainer, oracle.SpecProcess}
 	if transport.In(ctx) != nil {
 		slices.Reverse(kinds) // a container with TLS is not reused, which makes it slow
 	}
 	for _, kind := range kinds {
-		d, err := open(ctx, oracle.Spec{Kind: kind}, progress)
+		d, err := open(ctx, oracle.Spec{Kind: kind}, extras)
 		if err == nil {
 			c.take(d, fmt.Sprintf("the first available of %s and %s", kinds[0], kinds[1]))
 			c.Why = append(c.Why, not...)
@@ -129,40 +128,40 @@ func oneLine(err error) string {
 	return strings.Join(lines, "; ")
 }
 
-func open(ctx context.Context, spec oracle.Spec, progress func(string)) (oracle.Driver, error) {
+func open(ctx context.Context, spec oracle.Spec, extras process.Extras) (oracle.Driver, error) {
 	if transport.In(ctx) != nil && spec.Kind != oracle.SpecRelease {
-		return openTLS(ctx, spec, progress)
+		return openTLS(ctx, spec, extras)
 	}
-	return openKind(ctx, spec, progress)
+	return openKind(ctx, spec, extras)
 }
 
-func openKind(ctx context.Context, spec oracle.Spec, progress func(string)) (oracle.Driver, error) {
+func openKind(ctx context.Context, spec oracle.Spec, extras process.Extras) (oracle.Driver, error) {
 	switch spec.Kind {
 	case oracle.SpecContainer:
-		opt := container.Options{Image: spec.Image, Args: spec.Command, Progress: progress}
+		opt := container.Options{Image: spec.Image, Args: spec.Command, Progress: extras.Progress}
 		if spec.Image == "" {
 			opt.Product, opt.Version = oracle.BaselineProduct, references.DefaultVersion
 		}
 		return container.Open(ctx, opt)
 	case oracle.SpecProcess, oracle.SpecDebian:
-		srv, err := find(ctx, spec, progress)
+		srv, err := find(ctx, spec, extras.Progress)
 		if err != nil {
 			return nil, err
 		}
 		return process.Open(ctx, process.Options{
-			Binary:   process.Binary{Argv: srv.Argv, Source: srv.Source, Digest: srv.Digest},
-			Product:  srv.Product,
-			Version:  srv.Version,
-			Progress: progress,
+			Binary:  process.Binary{Argv: srv.Argv, Source: srv.Source, Digest: srv.Digest},
+			Product: srv.Product,
+			Version: srv.Version,
+			Extras:  extras,
 		})
 	case oracle.SpecRelease:
-		return firstSource(ctx, spec, func(source oracle.Spec) (oracle.Driver, error) { return open(ctx, source, progress) })
+		return firstSource(ctx, spec, func(source oracle.Spec) (oracle.Driver, error) { return open(ctx, source, extras) })
 	case oracle.SpecAddr:
 		return external.Open(ctx, spec.Addrs)
 	case oracle.SpecCmd:
-		return external.Command(ctx, spec.Command, progress)
+		return external.Command(ctx, spec.Command, extras)
 	case oracle.SpecBundled:
-		return bundled.Open(ctx, progress)
+		return bundled.Open(ctx, extras)
 	}
 	return nil, fmt.Errorf("choose: unknown kind of server %q", spec.Kind)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
 func spec(t *testing.T, s string) oracle.Spec {
@@ -24,7 +25,7 @@ func spec(t *testing.T, s string) oracle.Spec {
 
 func TestAutoOnABareMachine(t *testing.T) {
 	setuptest.BareMachine(t)
-	c, err := choose.Open(t.Context(), oracle.Spec{Kind: oracle.SpecAuto}, nil)
+	c, err := choose.Open(t.Context(), oracle.Spec{Kind: oracle.SpecAuto}, process.Extras{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +40,7 @@ func TestAutoOnABareMachine(t *testing.T) {
 	}
 	// A server that is requested by name is never replaced by another.
 	for _, s := range []string{"container", "process", "debian:valkey@9", "process:/absent"} {
-		if _, err := choose.Open(t.Context(), spec(t, s), nil); err == nil || !strings.HasPrefix(err.Error(), s+": ") {
+		if _, err := choose.Open(t.Context(), spec(t, s), process.Extras{}); err == nil || !strings.HasPrefix(err.Error(), s+": ") {
 			t.Errorf("%s: %v", s, err)
 		}
 		if _, err := choose.Get(t.Context(), spec(t, s), nil); err == nil {
@@ -66,10 +67,10 @@ func TestNoStandInForLiveOrInCI(t *testing.T) {
 	setuptest.BareMachine(t)
 	for name, ci := range map[string]string{"live": "", "auto": "true"} {
 		t.Setenv("CI", ci)
-		if _, err := choose.Open(t.Context(), spec(t, name), nil); err == nil || !strings.Contains(err.Error(), "--oracle recorded") {
+		if _, err := choose.Open(t.Context(), spec(t, name), process.Extras{}); err == nil || !strings.Contains(err.Error(), "--oracle recorded") {
 			t.Errorf("%s with CI=%s: %v", name, ci, err)
 		}
-		if c, err := choose.Open(t.Context(), spec(t, "recorded"), nil); err != nil || !c.Recorded() {
+		if c, err := choose.Open(t.Context(), spec(t, "recorded"), process.Extras{}); err != nil || !c.Recorded() {
 			t.Errorf("the named recording with CI=%s: %v", ci, err)
 		}
 	}
@@ -80,7 +81,7 @@ func TestNamed(t *testing.T) {
 	bin := oracletest.Binary(t)
 	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "dead.sock"))
 	for _, s := range []string{"auto", "process", "debian:redis@8.6", "cmd:" + strings.Join(bin.Argv, " ")} {
-		c, err := choose.Open(t.Context(), spec(t, s), nil)
+		c, err := choose.Open(t.Context(), spec(t, s), process.Extras{})
 		if err != nil {
 			t.Errorf("%s: %v", s, err)
 			continue
@@ -97,7 +98,7 @@ func TestNamed(t *testing.T) {
 			}
 		}
 	}
-	c, err := choose.Open(t.Context(), spec(t, "recorded"), nil)
+	c, err := choose.Open(t.Context(), spec(t, "recorded"), process.Extras{})
 	if err != nil || !c.Recorded() {
 		t.Errorf("recorded: %+v %v", c, err)
 	}

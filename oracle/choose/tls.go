@@ -8,18 +8,19 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
 // openTLS opens a driver whose server has shown that it serves TLS.
-func openTLS(ctx context.Context, spec oracle.Spec, progress func(string)) (oracle.Driver, error) {
+func openTLS(ctx context.Context, spec oracle.Spec, extras process.Extras) (oracle.Driver, error) {
 	switch spec.Kind {
 	case oracle.SpecBundled:
 		return nil, errors.New("the bundled node has no TLS; with --tls, name a server, such as cmd:./my-server or valkey@9.1")
 	case oracle.SpecAddr:
 		return nil, errors.New("a running server cannot be given the certificates of --tls; let slotdiff start it, as in cmd:./my-server")
 	}
-	d, err := openKind(ctx, spec, progress)
+	d, err := openKind(ctx, spec, extras)
 	if err == nil {
 		err = startOrClose(ctx, d)
 	}
@@ -46,7 +47,7 @@ func blameTLS(ctx context.Context, spec oracle.Spec, err error) error {
 	if _, ok := errors.AsType[*oracle.StartError](err); !ok {
 		return err
 	}
-	plain, plainErr := openKind(transport.With(ctx, nil), spec, nil)
+	plain, plainErr := openKind(transport.With(ctx, nil), spec, process.Extras{})
 	if plainErr != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/internal/toytest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
 // toyImage imports an image that has only the toy server, at the given path. It is removed after the test.
@@ -59,7 +60,7 @@ func openSpec(t *testing.T, text string) (oracle.Driver, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := choose.Open(t.Context(), spec, nil)
+	c, err := choose.Open(t.Context(), spec, process.Extras{})
 	if err != nil {
 		return nil, err
 	}

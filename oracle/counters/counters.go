@@ -20,8 +20,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/slotdiff/slotdiff/internal/runenv"
 )
 
 // Store collects the counters of many processes in a directory. It is safe for concurrent use.
@@ -29,10 +27,10 @@ type Store struct {
 	dir string
 
 	mu          sync.Mutex
-	programs    map[string]*program          // by path; nil for one without counters
-	ended       [runenv.CountersLost + 1]int // servers, by what became of their counters
-	problem     error                        // the first reason why a program's counters could not be read
-	uncollected error                        // the first failure of Collect
+	programs    map[string]*program // by path; nil for one without counters
+	ended       [Lost + 1]int       // servers, by what became of their counters
+	problem     error               // the first reason why a program's counters could not be read
+	uncollected error               // the first failure of Collect
 }
 
 // New returns a store that adds to the files in dir, which must be an absolute path.
@@ -48,16 +46,6 @@ func Beside(program string) *Store {
 		return nil
 	}
 	return New(dir)
-}
-
-// With returns a context in which drivers save the counters of their servers to s. If s is nil, they save none.
-func With(ctx context.Context, s *Store) context.Context {
-	return runenv.With(ctx, func(env *runenv.Env) {
-		env.Counters = nil // an interface that holds a nil pointer is not nil
-		if s != nil {
-			env.Counters = s
-		}
-	})
 }
 
 // Dir is where the counts are after [Store.Flush]. Below it, gcov repeats the absolute path of each object file.
@@ -116,7 +104,7 @@ func (s *Store) program(path string) (p *program, err error) {
 }
 
 // Ended records that a server has ended.
-func (s *Store) Ended(f runenv.CountersFate) {
+func (s *Store) Ended(f Fate) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ended[f]++
@@ -126,8 +114,8 @@ func (s *Store) Ended(f runenv.CountersFate) {
 func (s *Store) Servers() (all, crashed, lost int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	crashed, lost = s.ended[runenv.CountersCrashed], s.ended[runenv.CountersLost]
-	return s.ended[runenv.CountersKept] + crashed + lost, crashed, lost
+	crashed, lost = s.ended[Crashed], s.ended[Lost]
+	return s.ended[Kept] + crashed + lost, crashed, lost
 }
 
 // ErrNone means that no process had counters.
@@ -178,3 +166,13 @@ func awaitIdle(pid int) {
 		}
 	}
 }
+
+// Fate says what became of a server's coverage counters when the server ended.
+type Fate int
+
+// The values of [Fate].
+const (
+	Kept    Fate = iota // they were saved, or the server wrote them
+	Crashed             // the server crashed, and so wrote none
+	Lost                // the counters are missing for any other reason
+)

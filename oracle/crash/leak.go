@@ -2,12 +2,10 @@ package crash
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/lazyre"
-	"github.com/slotdiff/slotdiff/internal/runenv"
 )
 
 // LeakKind begins the key of every leak.
@@ -81,11 +79,6 @@ func AnnounceLeakCheck(env []string) string {
 // CheckedLeaks reports whether a process under [AnnounceLeakCheck] has looked for leaks.
 func CheckedLeaks(log string) bool {
 	return strings.Contains(log, "==Processing thread ") || len(Leaks(log)) > 0
-}
-
-// WantLeaks returns a context in which a driver is opened that ends the servers of a sanitizer build cleanly.
-func WantLeaks(ctx context.Context) context.Context {
-	return runenv.With(ctx, func(env *runenv.Env) { env.WantLeaks = true })
 }
 
 // Sanitized is implemented by the nodes of such a driver.

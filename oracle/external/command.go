@@ -22,11 +22,11 @@ import (
 
 // Command opens a driver that runs a user's command line, with the user's environment. process.Binary describes its
 // placeholders.
-func Command(ctx context.Context, words []string, progress func(string)) (*process.Driver, error) {
+func Command(ctx context.Context, words []string, extras process.Extras) (*process.Driver, error) {
 	line := strings.TrimPrefix(oracle.Spec{Kind: oracle.SpecCmd, Command: words}.String(), "cmd:")
 	return process.Open(ctx, process.Options{
-		Binary:   process.Binary{Argv: words, Env: os.Environ(), Source: "command " + line},
-		How:      oracle.Command,
-		Progress: progress,
+		Binary: process.Binary{Argv: words, Env: os.Environ(), Source: "command " + line},
+		How:    oracle.Command,
+		Extras: extras,
 	})
 }

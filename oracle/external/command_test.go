@@ -30,7 +30,7 @@ func tryCommand(t *testing.T, line string) (*process.Driver, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := external.Command(t.Context(), spec.Command, nil)
+	d, err := external.Command(t.Context(), spec.Command, process.Extras{})
 	if err == nil {
 		setuptest.CloseAtEnd(t, d)
 	}

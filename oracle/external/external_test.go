@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/internal/toytest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/probe"
+	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
 func do(t *testing.T, a netip.AddrPort, args ...any) any {
@@ -205,7 +206,7 @@ func TestCommand(t *testing.T) {
 		"quiet.sh":  strings.Join(bin.Argv, " ") + " \"$2\" --maxmemory 77mb >/dev/null",
 	} {
 		setuptest.WriteProgram(t, name, "#!/bin/sh\n"+text+"\n")
-		d, err := external.Command(t.Context(), []string{"." + string(filepath.Separator) + name, "--conf", "{conf}"}, nil)
+		d, err := external.Command(t.Context(), []string{"." + string(filepath.Separator) + name, "--conf", "{conf}"}, process.Extras{})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -231,7 +232,7 @@ func TestCommand(t *testing.T) {
 	}
 	// That a server lacks DEBUG is for the harness to report; it must not make cases skip.
 	words := append(append([]string{}, bin.Argv...), "{conf}", "--rename-command", "DEBUG", "\"\"")
-	d, err := external.Command(t.Context(), words, nil)
+	d, err := external.Command(t.Context(), words, process.Extras{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -241,7 +242,7 @@ func TestCommand(t *testing.T) {
 	if err := d.Close(); err != nil {
 		t.Error(err)
 	}
-	if _, err := external.Command(t.Context(), []string{"./absent"}, nil); err == nil {
+	if _, err := external.Command(t.Context(), []string{"./absent"}, process.Extras{}); err == nil {
 		t.Error("an absent command was opened")
 	}
 }

@@ -93,7 +93,7 @@ func Binary(t testing.TB) process.Binary {
 func Bundled(t testing.TB) oracle.Driver {
 	t.Helper()
 	return share(t, "bundled", func(ctx context.Context) (oracle.Driver, error) {
-		return bundled.Open(ctx, func(line string) { t.Log(line) })
+		return bundled.Open(ctx, process.Extras{Progress: func(line string) { t.Log(line) }})
 	})
 }
 

@@ -6,17 +6,15 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/internal/runenv"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/counters"
 )
 
 // keepCounters chooses the store for the servers' coverage counters, if there is one, and points their environment to it.
-func (d *Driver) keepCounters(ctx context.Context) {
-	if d.counters = runenv.Of(ctx).Counters; d.counters == nil {
-		if own := counters.Beside(d.opt.Binary.Argv[0]); own != nil {
-			d.counters, d.ownCounters = own, own
-		}
+func (d *Driver) keepCounters() {
+	if d.counters = d.opt.Counters; d.counters == nil {
+		d.ownCounters = counters.Beside(d.opt.Binary.Argv[0])
+		d.counters = d.ownCounters
 	}
 	if d.counters != nil {
 		d.opt.Binary.Env = slices.Concat(d.opt.Binary.Env, d.counters.Env())
@@ -60,16 +58,16 @@ func (inc *incarnation) saveCounters() (count func()) {
 	return func() { store.Ended(inc.fate(saved)) }
 }
 
-func (inc *incarnation) fate(saved bool) runenv.CountersFate {
+func (inc *incarnation) fate(saved bool) counters.Fate {
 	switch {
 	case saved:
-		return runenv.CountersKept
+		return counters.Kept
 	case inc.host != nil || !inc.hasEnded() || inc.status == "signal: killed": // no crash sends that, whatever the log says
-		return runenv.CountersLost
+		return counters.Lost
 	case inc.status == "exit status 0" || inc.status == "exit status 1": // a Go panic, or a signal behind a shell, has another code
-		return runenv.CountersKept
+		return counters.Kept
 	case oracle.NewExitError(inc.node.Name(), inc.status, inc.log()).Crashed:
-		return runenv.CountersCrashed
+		return counters.Crashed
 	}
-	return runenv.CountersLost
+	return counters.Lost
 }

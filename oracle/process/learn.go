@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/slotdiff/slotdiff/internal/runenv"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -19,7 +18,7 @@ func (d *Driver) learn(ctx context.Context) error {
 		learn = d.learnCommand
 	}
 	// An exit would write coverage counters a second time. A packaged server has no sanitizer.
-	d.asksForLeaks = runenv.Of(ctx).WantLeaks && d.counters == nil && d.cmd != nil
+	d.asksForLeaks = d.opt.WantLeaks && d.counters == nil && d.cmd != nil
 	info, err := learn(ctx)
 	d.asksForLeaks = false
 	if err != nil {

@@ -180,9 +180,7 @@ func (n *node) launch(ctx context.Context) error {
 	if n.d.asksForLeaks {
 		cmd.Env = append(cmd.Env, crash.AnnounceLeakCheck(cmd.Env))
 	}
-	if n.d.breakpoints != nil {
-		cmd.Env = n.d.breakpoints.Env(ctx, cmd.Env)
-	}
+	cmd.Env = n.d.opt.Breakpoints.Env(ctx, cmd.Env)
 	inc := n.newIncarnation(cmd)
 	if inc.scheduler = runenv.Of(ctx).Scheduler; inc.scheduler != nil {
 		cmd.Env = inc.scheduler.Env(cmd.Env)

@@ -17,9 +17,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/runenv"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 	"github.com/slotdiff/slotdiff/oracle/counters"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -50,8 +50,18 @@ type Options struct {
 	Rename, BuildID string
 	// StartTimeout is how long a node may take to become ready. Zero means 20 s.
 	StartTimeout time.Duration
-	// Progress receives status lines for the user. It may be nil.
+	Extras
+}
+
+// Extras are the options that apply however a server was found. Each may be zero.
+type Extras struct {
+	// Progress receives status lines for the user.
 	Progress func(string)
+	// Counters receives the coverage counters of the servers, and Breakpoints finds the lines that they execute.
+	Counters    *counters.Store
+	Breakpoints *breakpoints.Set
+	// WantLeaks ends the servers of a sanitizer build cleanly, so that they report leaks.
+	WantLeaks bool
 }
 
 // Driver is an oracle.Driver.
@@ -71,9 +81,8 @@ type Driver struct {
 
 	nodes *launch.Group
 
-	counters    runenv.Counters    // nil unless the servers' coverage is measured
-	breakpoints runenv.Breakpoints // nil unless they get breakpoints
-	ownCounters *counters.Store    // the same store as counters if Close must flush it, or nil
+	counters    *counters.Store // nil unless the servers' coverage is measured
+	ownCounters *counters.Store // the same store as counters if Close must flush it, or nil
 
 	hosting        sync.Mutex     // held while choosing or starting a host; acquired before a host's own lock
 	hosts          []*host        // the running hosts
@@ -100,8 +109,8 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 		opt.Binary.Env = []string{"PATH=/usr/bin:/bin", "LC_ALL=C", "TZ=UTC"}
 	}
 	ignoreFileLimitSignal()
-	d := &Driver{opt: opt, nodes: launch.NewGroup(), breakpoints: runenv.Of(ctx).Breakpoints}
-	d.keepCounters(ctx)
+	d := &Driver{opt: opt, nodes: launch.NewGroup()}
+	d.keepCounters()
 	var err error
 	if opt.How == oracle.Command {
 		if d.cmd, err = newCommand(opt.Binary.Argv, d.opt.Binary.Env); err != nil {

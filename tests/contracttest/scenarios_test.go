@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
+	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/tests/casetest"
 )
 
@@ -57,7 +58,7 @@ func scenarios(t *testing.T, m mode) {
 		end()
 		t.Fatal(err)
 	}
-	target, err := bundled.Open(t.Context(), nil)
+	target, err := bundled.Open(t.Context(), process.Extras{})
 	if err != nil {
 		end()
 		t.Fatal(err)

@@ -28,6 +28,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/tests/casetest"
 	"github.com/slotdiff/slotdiff/tests/faulty"
 )
@@ -122,7 +123,7 @@ var fuzzers = []fuzzer{
 func start(t *testing.T, settings faulty.Server, k faulty.Kind) (oracle.Driver, func() bool) {
 	dir := t.TempDir()
 	settings.Kind, settings.Dir = k, dir
-	server, err := gate.OpenSpec(t.Context(), "--target", settings.Spec(setuptest.Build(t, dir, "../mock")), func(string) {})
+	server, err := gate.OpenSpec(t.Context(), "--target", settings.Spec(setuptest.Build(t, dir, "../mock")), process.Extras{Progress: func(string) {}})
 	if err != nil {
 		t.Fatal(err)
 	}

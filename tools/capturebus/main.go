@@ -43,7 +43,7 @@ func open(ctx context.Context, redis string, valkey bool) (oracle.Driver, error)
 	if !valkey {
 		return process.Open(ctx, process.Options{Binary: process.Binary{Argv: []string{redis}}, Product: "redis", Version: "8.6"})
 	}
-	server, err := gate.OpenSpec(ctx, "-valkey", "valkey@9.1", func(line string) { fmt.Fprintln(os.Stderr, line) })
+	server, err := gate.OpenSpec(ctx, "-valkey", "valkey@9.1", process.Extras{Progress: func(line string) { fmt.Fprintln(os.Stderr, line) }})
 	if err != nil {
 		return nil, err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/references"
 )
 
@@ -52,7 +53,7 @@ func record(job recording.Job, times int, only string, patterns []string) error 
 	defer stop()
 	progress := func(line string) { fmt.Fprintln(os.Stderr, line) }
 	for _, name := range names {
-		server, err := gate.OpenSpec(ctx, name, strings.Replace(name, "-", "@", 1), progress)
+		server, err := gate.OpenSpec(ctx, name, strings.Replace(name, "-", "@", 1), process.Extras{Progress: progress})
 		if err != nil {
 			return err
 		}

@@ -26,6 +26,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
 // parallel is the number of cases that run at once. It is low, because a wait for a timer seems shorter if a busy machine has held up the steps
@@ -58,7 +59,7 @@ func record(times int, patterns []string) (err error) {
 	cases = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return len(timed(c)) == 0 })
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	redis, err := gate.OpenSpec(ctx, "reference", "auto", func(line string) { fmt.Fprintln(os.Stderr, line) })
+	redis, err := gate.OpenSpec(ctx, "reference", "auto", process.Extras{Progress: func(line string) { fmt.Fprintln(os.Stderr, line) }})
 	if err != nil {
 		return err
 	}

@@ -18,15 +18,13 @@ type changedLines struct {
 	whyNot error
 }
 
-// begin builds the library that sets breakpoints, and returns the context in which to open the target so that it loads the
-// library.
-func (c *changedLines) begin(ctx context.Context, base *linecov.Base, dir *rundir.Dir) context.Context {
+// begin builds the library that sets breakpoints.
+func (c *changedLines) begin(ctx context.Context, base *linecov.Base, dir *rundir.Dir) {
 	c.base = base
 	var path string
 	if path, c.whyNot = dir.Node("breakpoints"); c.whyNot == nil {
 		c.set, c.whyNot = breakpoints.New(ctx, path)
 	}
-	return breakpoints.With(ctx, c.set)
 }
 
 // arm sets the breakpoints. It must be called after the target is open, because only then is the target's program known.

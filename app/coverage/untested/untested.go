@@ -58,36 +58,36 @@ type Search struct {
 	lines changedLines
 }
 
-// Begin starts a search, and returns the context in which to open the target. The lines that have changed since base get breakpoints; base may be nil. The
+// Begin starts a search, before the target is opened. The lines that have changed since base get breakpoints; base may be nil. The
 // caller must close the search after closing the target.
-func Begin(ctx context.Context, o Options, base *linecov.Base) (_ context.Context, _ *Search, err error) {
+func Begin(ctx context.Context, o Options, base *linecov.Base) (_ *Search, err error) {
 	u, asked := &Search{Options: o}, o.Coverage || o.Since != ""
 	if !asked && base == nil {
-		return ctx, u, nil
+		return u, nil
 	}
 	if asked && runtime.GOOS != "linux" {
-		return nil, nil, fmt.Errorf("%s needs Linux", u.flag())
+		return nil, fmt.Errorf("%s needs Linux", u.flag())
 	}
 	if u.Since != "" {
 		if u.base, err = linecov.Resolve(ctx, ".", u.Since); err != nil {
-			return nil, nil, exit.Prefixed(u.flag(), err)
+			return nil, exit.Prefixed(u.flag(), err)
 		}
 	}
 	if u.dir, _, err = rundir.OpenOnDisk(); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if !u.Coverage {
-		ctx = u.lines.begin(ctx, cmp.Or(u.base, base), u.dir)
+		u.lines.begin(ctx, cmp.Or(u.base, base), u.dir)
 	}
 	if !asked {
-		return ctx, u, nil
+		return u, nil
 	}
 	path, err := u.dir.Node("counters")
 	if err != nil {
-		return nil, nil, errors.Join(err, u.Close())
+		return nil, errors.Join(err, u.Close())
 	}
 	u.store = counters.New(path)
-	return counters.With(ctx, u.store), u, nil
+	return u, nil
 }
 
 // Close removes the directory with the coverage counters and the breakpoints.
@@ -101,8 +101,8 @@ func (u *Search) Close() error {
 // Base returns the commit of --changed-since, or nil.
 func (u *Search) Base() *linecov.Base { return u.base }
 
-// Breakpoints returns the breakpoints on the target's changed lines, or nil.
-func (u *Search) Breakpoints() *breakpoints.Set { return u.lines.set }
+// Instruments returns what the target must be opened with. Both may be nil.
+func (u *Search) Instruments() (*counters.Store, *breakpoints.Set) { return u.store, u.lines.set }
 
 // HasCounters reports whether the coverage of the cases is measured.
 func (u *Search) HasCounters() bool { return u.store != nil }

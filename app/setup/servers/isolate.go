@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/netns"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
+	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
@@ -90,7 +91,7 @@ func startInside(ctx context.Context, specs []oracle.Spec) error {
 		if spec.Kind != oracle.SpecCmd {
 			continue
 		}
-		c, err := choose.Open(ctx, spec, nil)
+		c, err := choose.Open(ctx, spec, process.Extras{})
 		if err == nil {
 			err = c.Driver.Close()
 		}

@@ -15,7 +15,7 @@ import (
 
 // Sides is what all probes of a run or a campaign share: the way in which a node gets its first topology, and each server's features.
 //
-// It travels in a context because the fuzzers probe from released constructors, such as swarm.Open. It is no field of runenv.Env, which lies
+// It travels in a context because every probe of a run must find the same cache. It is no field of runenv.Env, which lies
 // below the drivers that it refers to.
 type Sides struct {
 	// Hook is the user's topology hook, or empty.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 // Register has the two builds of a run. It is safe for concurrent use, and its copies share their content.
@@ -47,6 +48,9 @@ type Row struct {
 
 // Build has the rows of one build.
 type Build struct {
+	// Breakpoints are those that the servers get, and which may cause a failure. It is usually nil.
+	Breakpoints *breakpoints.Set
+
 	mu   sync.Mutex
 	rows []Row
 	// examples has the index of the first row with each key.
