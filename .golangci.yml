@@ -70,8 +70,12 @@ linters:
     misspell:
       locale: US
       ignore-rules:
-        - clas # in a test of a misspelled header key
-        - behaviour # in cause keys
+        # In tests of unknown keys.
+        - clas
+        - colour
+        # In cause keys and terms, which users have stored.
+        - behaviour
+        - dialled
         # Redis's own texts.
         - cancelled
         - cancelling

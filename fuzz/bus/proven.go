@@ -127,9 +127,9 @@ func (s *side) startsFrom(ctx context.Context, conf []byte, writer bus.ID) (diff
 	case err != nil, ctx.Err() != nil:
 		return difference{}, cmp.Or(ctx.Err(), err)
 	case again.Refused != nil:
-		return wrong("does not start from its nodes.conf: %s\n%s", refusal(again.Refused), s.fold(string(conf))), nil
+		return wrong("does not start from its nodes.conf: %s\n%s", refusal(again.Refused), s.fold(string(conf))), nil //nolint:nilerr // it is the server's
 	case again.Silent != nil:
-		return wrong("does not answer once it has started from its nodes.conf: %v\n%s", again.Silent, s.fold(string(conf))), nil
+		return wrong("does not answer once it has started from its nodes.conf: %v\n%s", again.Silent, s.fold(string(conf))), nil //nolint:nilerr // likewise
 	case again.ID != string(writer[:]):
 		return wrong("starts from its nodes.conf as another node"), nil
 	}

@@ -57,8 +57,8 @@ func setsExitCode(n ast.Node) bool {
 	case *ast.KeyValueExpr:
 		return types.ExprString(n.Key) == "ExitCode" && !isDerivedCode(n.Value)
 	case *ast.CallExpr:
-		switch called := types.ExprString(n.Fun); {
-		case called == "os.Exit", called == "exit.After", called == "exit.ForBisect", called == "exit.OfRerun":
+		switch types.ExprString(n.Fun) {
+		case "os.Exit", "exit.After", "exit.ForBisect", "exit.OfRerun":
 			return !isDerivedCode(n.Args[0])
 		}
 	}

@@ -62,9 +62,8 @@ type Quirk struct {
 
 // List is a parsed file.
 type List struct {
-	quirks  []*Quirk
-	holds   []*Quirk
-	version string // see For
+	quirks []*Quirk
+	holds  []*Quirk
 }
 
 // All lists every quirk in the order of the file.
