@@ -2,7 +2,6 @@ package importer
 
 import (
 	"bytes"
-	"encoding/binary"
 	"flag"
 	"fmt"
 	"io"
@@ -54,7 +53,7 @@ func TestTextInputs(t *testing.T) {
 		if diff := cmp.Diff(string(want), got); err != nil || diff != "" {
 			t.Errorf("%s: %v\n%s", name, err, diff)
 		}
-		if saved := (textfile.Form{Mark: true, Order: binary.LittleEndian, LineEnd: "\r\n"}).Encode(input); imported(t, saved) != got {
+		if saved := (textfile.Form{Mark: textfile.UTF16LE, LineEnd: "\r\n"}).Encode(input); imported(t, saved) != got {
 			t.Errorf("%s reads differently in UTF-16 with CRLF", name)
 		}
 	}

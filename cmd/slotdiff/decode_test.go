@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/hex"
 	"net/netip"
 	"strings"
@@ -39,8 +38,8 @@ func TestDecodeForms(t *testing.T) {
 			"0x":         []byte("0x" + digits),
 			"colons":     []byte(colons.String()),
 			"hexdump -C": []byte(dump),
-			"PowerShell": textfile.Form{Mark: true, Order: binary.LittleEndian, LineEnd: "\r\n"}.Encode([]byte(dump)),
-			"Windows":    textfile.Form{Mark: true, LineEnd: "\r\n"}.Encode([]byte(dump)),
+			"PowerShell": textfile.Form{Mark: textfile.UTF16LE, LineEnd: "\r\n"}.Encode([]byte(dump)),
+			"Windows":    textfile.Form{Mark: textfile.UTF8, LineEnd: "\r\n"}.Encode([]byte(dump)),
 		} {
 			if got := decoded(t, input); got != want {
 				t.Errorf("%s, %s:\n%s\nwant\n%s", f.Name, name, got, want)

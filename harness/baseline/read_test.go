@@ -1,7 +1,6 @@
 package baseline_test
 
 import (
-	"encoding/binary"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -78,7 +77,7 @@ func TestReadAsPeopleSave(t *testing.T) {
 		"blanks":          strings.ReplaceAll(everyEntry, " | ", "  |   "),
 		"indented":        "  " + strings.ReplaceAll(everyEntry, "\n", "  \n  "),
 		"no end of line":  strings.TrimSuffix(everyEntry, "\n"),
-		"UTF-16 and CRLF": string(textfile.Form{Mark: true, Order: binary.LittleEndian, LineEnd: "\r\n"}.Encode([]byte(everyEntry))),
+		"UTF-16 and CRLF": string(textfile.Form{Mark: textfile.UTF16LE, LineEnd: "\r\n"}.Encode([]byte(everyEntry))),
 	} {
 		if diff := cmp.Diff(want, read(t, text), exported); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", what, diff)

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"encoding/binary"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,12 +13,11 @@ import (
 
 // forms are those in which editors and tools save a file.
 var forms = map[string]textfile.Form{
-	"Windows":             {LineEnd: "\r\n"},
-	"Notepad":             {Mark: true, LineEnd: "\r\n"},
-	"PowerShell":          {Mark: true, Order: binary.LittleEndian, LineEnd: "\r\n"},
-	"UTF-16, big-endian":  {Mark: true, Order: binary.BigEndian, LineEnd: "\n"},
-	"old Mac":             {LineEnd: "\r"},
-	"UTF-16 without mark": {Order: binary.LittleEndian, LineEnd: "\n"},
+	"Windows":            {LineEnd: "\r\n"},
+	"Notepad":            {Mark: textfile.UTF8, LineEnd: "\r\n"},
+	"PowerShell":         {Mark: textfile.UTF16LE, LineEnd: "\r\n"},
+	"UTF-16, big-endian": {Mark: textfile.UTF16BE, LineEnd: "\n"},
+	"old Mac":            {LineEnd: "\r"},
 }
 
 // Every case reads the same in whatever form it is saved.

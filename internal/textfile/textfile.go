@@ -1,46 +1,50 @@
 // Package textfile reads text as editors and tools save it: with a byte-order mark, in UTF-16, or with Windows or
 // classic Mac line endings. All text that a user supplies is read through it.
 //
-// It does not guess code pages. Invalid UTF-8 is passed through, so that the parser can report its position.
+// It guesses no encoding: a text without a byte-order mark is UTF-8. Invalid UTF-8 is passed through, so that the parser can report its position.
 package textfile
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"unicode/utf16"
-	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // Form is how a text was saved.
 type Form struct {
-	// Mark is true for a text that begins with a byte-order mark.
-	Mark bool
-	// Order is the byte order of UTF-16. It is nil for UTF-8.
-	Order binary.AppendByteOrder
+	// Mark is the byte-order mark that the text begins with, or empty.
+	Mark string
 	// LineEnd is the ending of the first line, or "\n" if there is only one line.
 	LineEnd string
 }
 
+// The byte-order marks.
 const (
-	lf, crlf, cr = "\n", "\r\n", "\r"
-	mark         = '\uFEFF'
+	UTF8    = "\xef\xbb\xbf"
+	UTF16LE = "\xff\xfe"
+	UTF16BE = "\xfe\xff"
 )
+
+const lf, crlf, cr = "\n", "\r\n", "\r"
 
 // Decode returns a text as UTF-8 with \n line endings and no byte-order mark, and its original form. A \r that does not end a line is
 // kept. The error is for invalid UTF-16.
-func Decode(b []byte) ([]byte, Form, error) {
-	f := Form{LineEnd: lf, Order: orderOf(b)}
-	if f.Order != nil {
-		var err error
-		if b, err = fromUTF16(b, f.Order); err != nil {
-			return nil, f, err
+func Decode(saved []byte) ([]byte, Form, error) {
+	f := Form{LineEnd: lf}
+	for _, mark := range []string{UTF8, UTF16LE, UTF16BE} {
+		if bytes.HasPrefix(saved, []byte(mark)) {
+			f.Mark = mark
 		}
 	}
-	b, f.Mark = bytes.CutPrefix(b, utf8.AppendRune(nil, mark))
+	b, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), saved)
+	if err != nil || !bytes.Equal(f.Encode(b), saved) { // the decoder replaces what it cannot read, and a rewritten file would lose that
+		return nil, f, errors.New("the UTF-16 text is truncated or damaged; save it again, best as UTF-8")
+	}
 	end := bytes.IndexByte(b, '\n')
 	switch {
 	case end > 0 && b[end-1] == '\r':
@@ -49,7 +53,7 @@ func Decode(b []byte) ([]byte, Form, error) {
 		f.LineEnd = cr
 		return bytes.ReplaceAll(b, []byte(cr), []byte(lf)), f, nil
 	}
-	if bytes.IndexByte(b, '\r') >= 0 { // else b is returned without a copy
+	if bytes.IndexByte(b, '\r') >= 0 { // else b needs no further copy
 		b = bytes.ReplaceAll(b, []byte(crlf), []byte(lf))
 	}
 	return b, f, nil
@@ -91,51 +95,9 @@ func (f Form) Encode(text []byte) []byte {
 	if f.LineEnd != lf && f.LineEnd != "" {
 		text = bytes.ReplaceAll(text, []byte(lf), []byte(f.LineEnd))
 	}
-	if f.Mark {
-		text = append(utf8.AppendRune(nil, mark), text...)
+	order, isUTF16 := map[string]unicode.Endianness{UTF16LE: unicode.LittleEndian, UTF16BE: unicode.BigEndian}[f.Mark]
+	if isUTF16 {
+		text, _ = unicode.UTF16(order, unicode.IgnoreBOM).NewEncoder().Bytes(text) // UTF-16 has every character
 	}
-	if f.Order == nil {
-		return text
-	}
-	var out []byte
-	for _, u := range utf16.Encode([]rune(string(text))) {
-		out = f.Order.AppendUint16(out, u)
-	}
-	return out
-}
-
-// orderOf detects UTF-16 by its byte-order mark, or by the zero byte of an initial ASCII character, which UTF-8 text never has.
-func orderOf(b []byte) binary.AppendByteOrder {
-	switch {
-	case len(b) < 2:
-		return nil
-	case b[0] == 0xff && b[1] == 0xfe, b[0] != 0 && b[1] == 0:
-		return binary.LittleEndian
-	case b[0] == 0xfe && b[1] == 0xff, b[0] == 0 && b[1] != 0:
-		return binary.BigEndian
-	}
-	return nil
-}
-
-func fromUTF16(b []byte, order binary.AppendByteOrder) ([]byte, error) {
-	if len(b)%2 != 0 {
-		return nil, errors.New("the UTF-16 text is truncated: it has an odd number of bytes")
-	}
-	read := order.(binary.ByteOrder).Uint16 // both byte orders implement both interfaces
-	out := make([]byte, 0, len(b)/2)
-	for i := 0; i < len(b); i += 2 {
-		r := rune(read(b[i:]))
-		if utf16.IsSurrogate(r) {
-			var low rune
-			if i+2 < len(b) {
-				low = rune(read(b[i+2:]))
-			}
-			if r = utf16.DecodeRune(r, low); r == utf8.RuneError {
-				return nil, errors.New("the UTF-16 text has an unpaired surrogate: it is damaged, or not text")
-			}
-			i += 2
-		}
-		out = utf8.AppendRune(out, r)
-	}
-	return out, nil
+	return append([]byte(f.Mark), text...)
 }

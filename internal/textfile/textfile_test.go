@@ -1,7 +1,6 @@
 package textfile_test
 
 import (
-	"encoding/binary"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -19,13 +18,12 @@ func TestDecode(t *testing.T) {
 		"as it is":           {text, text, textfile.Form{LineEnd: "\n"}},
 		"empty":              {"", "", textfile.Form{LineEnd: "\n"}},
 		"one line":           {"x", "x", textfile.Form{LineEnd: "\n"}},
-		"mark":               {"\ufeff" + text, text, textfile.Form{Mark: true, LineEnd: "\n"}},
-		"Windows":            {"\ufeffé 1\r\n\r\n  two\r\n", text, textfile.Form{Mark: true, LineEnd: "\r\n"}},
+		"mark":               {"\ufeff" + text, text, textfile.Form{Mark: textfile.UTF8, LineEnd: "\n"}},
+		"Windows":            {"\ufeffé 1\r\n\r\n  two\r\n", text, textfile.Form{Mark: textfile.UTF8, LineEnd: "\r\n"}},
 		"old Mac":            {"é 1\r\r  two\r", text, textfile.Form{LineEnd: "\r"}},
-		"UTF-16LE":           {"\xff\xfea\x00\r\x00\n\x00", "a\n", textfile.Form{Mark: true, Order: binary.LittleEndian, LineEnd: "\r\n"}},
-		"UTF-16BE":           {"\xfe\xff\x00a\x00\n", "a\n", textfile.Form{Mark: true, Order: binary.BigEndian, LineEnd: "\n"}},
-		"UTF-16LE, no mark":  {"a\x00\xe9\x00", "aé", textfile.Form{Order: binary.LittleEndian, LineEnd: "\n"}},
-		"UTF-16BE, a pair":   {"\x00a\xd8\x3d\xde\x00", "a😀", textfile.Form{Order: binary.BigEndian, LineEnd: "\n"}},
+		"UTF-16LE":           {"\xff\xfea\x00\r\x00\n\x00", "a\n", textfile.Form{Mark: textfile.UTF16LE, LineEnd: "\r\n"}},
+		"UTF-16BE":           {"\xfe\xff\x00a\x00\n", "a\n", textfile.Form{Mark: textfile.UTF16BE, LineEnd: "\n"}},
+		"UTF-16BE, a pair":   {"\xfe\xff\x00a\xd8\x3d\xde\x00", "a😀", textfile.Form{Mark: textfile.UTF16BE, LineEnd: "\n"}},
 		"bytes of any code":  {"caf\xe9\n", "caf\xe9\n", textfile.Form{LineEnd: "\n"}},
 		"a return in a line": {"a\rb\n", "a\rb\n", textfile.Form{LineEnd: "\n"}},
 	} {
