@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"pault.ag/go/debian/dependency"
+
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/references"
 )
@@ -118,21 +120,26 @@ func (x *index) closure(root *pkg, base string) ([]*pkg, error) {
 
 // choose returns the package that satisfies a group of alternatives, or nil if its files are not needed.
 func (x *index) choose(group, base string, chosen map[string]*pkg) (*pkg, error) {
-	for alt := range strings.SplitSeq(group, "|") {
-		name, op, version := parseDep(alt)
+	parsed, err := dependency.Parse(group)
+	if err != nil || len(parsed.Relations) != 1 {
+		return nil, fmt.Errorf("cannot read the dependency %q", group)
+	}
+	for _, alt := range parsed.Relations[0].Possibilities {
+		name := alt.Name
+		satisfies := func(p *pkg) bool { return alt.Version == nil || alt.Version.SatisfiedBy(debVersion(p.Version)) }
 		if !needed(name) {
 			return nil, nil
 		}
-		if p := chosen[name]; p != nil && satisfies(p.Version, op, version) {
+		if p := chosen[name]; p != nil && satisfies(p) {
 			return p, nil
 		}
 		var best *pkg
 		candidates := x.byName[name]
-		if len(candidates) == 0 && op == "" {
+		if len(candidates) == 0 && alt.Version == nil {
 			candidates = x.provides[name]
 		}
 		for _, p := range candidates {
-			if !satisfies(p.Version, op, version) {
+			if !satisfies(p) {
 				continue
 			}
 			better := best == nil || best.Suite != base && p.Suite == base ||
@@ -159,34 +166,4 @@ func needed(name string) bool {
 	}
 	product, _, ok := strings.Cut(name, "-")
 	return ok && slices.Contains(references.Products(), product)
-}
-
-// parseDep reads one alternative: "libc6 (>= 2.38)", "libc6:any", "libc6 [amd64]".
-func parseDep(s string) (name, op, version string) {
-	s = strings.TrimSpace(s)
-	name, rest, _ := strings.Cut(s, " ")
-	name, _, _ = strings.Cut(name, ":")
-	if i, j := strings.IndexByte(rest, '('), strings.IndexByte(rest, ')'); i >= 0 && j > i {
-		op, version, _ = strings.Cut(rest[i+1:j], " ")
-	}
-	return name, op, version
-}
-
-func satisfies(have, op, want string) bool {
-	c := compareDeb(have, want)
-	switch op {
-	case "":
-		return true
-	case "=":
-		return c == 0
-	case ">=":
-		return c >= 0
-	case ">>":
-		return c > 0
-	case "<=":
-		return c <= 0
-	case "<<":
-		return c < 0
-	}
-	return false
 }

@@ -35,7 +35,7 @@ func TestCompareDeb(t *testing.T) {
 	for i, a := range all {
 		for j, b := range all {
 			want := cmp.Compare(a.rank, b.rank)
-			if got := compareDeb(a.v, b.v); got != want {
+			if got := cmp.Compare(compareDeb(a.v, b.v), 0); got != want {
 				t.Errorf("%s against %s: %d, want %d", a.v, b.v, got, want)
 			}
 			if dpkg == "" || j != i+1 { // its order is transitive
