@@ -11,20 +11,20 @@ import (
 // Events are callbacks for a suite's progress. They are called one at a time, and any may be nil.
 type Events suite.Events
 
-// RunAll runs every case with cfg, at most parallel at a time, as [suite.Run] does.
-func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel int, ev Events) []*verdict.Result {
+// RunAll runs every case, at most parallel at a time, as [suite.Run] does.
+func RunAll(ctx context.Context, cases []*scenario.Case, options Config, parallel int, ev Events) []*verdict.Result {
+	cfg := attempt{Config: options, inSuite: true, reporters: new(reporters)}
 	if cfg.Proven == nil {
 		cfg.Proven = new(Proven)
 	}
-	cfg.inSuite, cfg.reporters = true, new(reporters)
-	attempt := func(ctx context.Context, c *scenario.Case, starts suite.Gate, retry bool) *verdict.Result {
+	runCase := func(ctx context.Context, c *scenario.Case, starts suite.Gate, retry bool) *verdict.Result {
 		own := cfg
-		own.starts = starts
+		own.Starts = starts
 		if retry {
 			own.Proven = new(Proven) // the first attempt may have cached the very check that failed
 			own.Reused, own.retry = nil, true
 		}
-		return Run(ctx, c, own)
+		return own.run(ctx, c)
 	}
 	var counters *counting
 	if cfg.Probed != nil && cfg.Probed.Counts != nil {
@@ -32,7 +32,7 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 		ev.Started, ev.Finished = counters.started, counters.finished
 	}
 	results := suite.Run(ctx, cases, suite.Config{
-		Play: attempt, Equip: cfg.equip, ReferenceKind: cfg.referenceKind(), Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again,
+		Play: runCase, Equip: cfg.equip, ReferenceKind: cfg.referenceKind(), Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again,
 		FailFast: cfg.FailFast, Events: suite.Events(ev),
 	})
 	if counters != nil {
@@ -41,13 +41,6 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 	return results
 }
 
-// StartingThrough returns a copy of cfg whose servers start only when the argument starts admits them. Cases that share that argument thus limit how
-// many servers start at once.
-func (cfg Config) StartingThrough(starts suite.Gate) Config {
-	cfg.starts = starts
-	return cfg
-}
-
-func (cfg Config) drivers() suite.Drivers {
+func (cfg attempt) drivers() suite.Drivers {
 	return suite.Drivers{Oracle: cfg.Oracle, Target: cfg.Target}
 }

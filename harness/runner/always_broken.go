@@ -15,7 +15,7 @@ import (
 // So a breach (a failed check) of such an invariant is only noted while a case runs, and just one case of the suite fails for it afterward.
 
 // alwaysBroken returns the invariants that the probe has found broken on a new node of either side, before any input.
-func (cfg Config) alwaysBroken() []failure.Signature {
+func (cfg attempt) alwaysBroken() []failure.Signature {
 	switch p := cfg.Probed; {
 	case p == nil || cfg.Explore:
 		return nil

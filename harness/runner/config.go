@@ -96,8 +96,13 @@ type Config struct {
 	Probed *Probed
 	// OnStep, if set, is called after every step, from the goroutine of Run.
 	OnStep func(*verdict.Step)
+	// Starts, if set, admits each start of a server. Cases that share it thus limit how many servers start at once.
+	Starts suite.Gate
+}
 
-	starts       suite.Gate
+// attempt is the options with the state of one attempt at a case. A rerun changes a copy.
+type attempt struct {
+	Config
 	tls          *transport.TLS // the transport of the case's context
 	retry        bool           // this is a retry, so no wait is cut short because of other cases
 	until        int            // if not zero, only the steps up to this line run
@@ -128,24 +133,17 @@ type Proven struct {
 }
 
 // referenceKind returns what the target is compared with. It depends on Oracle, which [Run] sets to nil for a case that needs no live reference.
-func (cfg Config) referenceKind() refkind.Kind { return cfg.ReferenceKind.ForCases(cfg.Oracle != nil) }
-
-// against returns cfg for a run that is part of a comparison with the given kind of reference. Even if only one side runs, it must be set up as in
-// that comparison.
-func (cfg Config) against(reference refkind.Kind) Config {
-	cfg.ReferenceKind = reference
-	return cfg
-}
+func (cfg attempt) referenceKind() refkind.Kind { return cfg.ReferenceKind.ForCases(cfg.Oracle != nil) }
 
 // trusts reports whether [Config.TrustRecording] applies to the reference d, so that checks on it can be skipped. Any reference other than Redis 8.6
 // gets the same checks as the target, because the commands of those checks can change its answers. For example, Valkey lists slots twice in the first
 // CLUSTER NODES after CLUSTER SHARDS.
-func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
+func (cfg attempt) trusts(c *scenario.Case, d oracle.Driver) bool {
 	return cfg.TrustRecording && cfg.referenceKind() != refkind.OtherBuild && !c.Loose && c.Header.Recorded == d.Identity().Short() && !isForeign(c, d)
 }
 
 // probedTarget reports whether the run has a server under test whose features are known. Between two builds, the reference counts as such a server
 // too.
-func (cfg Config) probedTarget() bool {
+func (cfg attempt) probedTarget() bool {
 	return cfg.Probed != nil && (cfg.Target != nil || cfg.referenceKind() == refkind.OtherBuild || cfg.Probed.Reference != nil)
 }

@@ -23,8 +23,8 @@ import (
 const sampleRuns = 3
 
 // equip fills in the functions of trial with which the judge reruns the case c, for example on one side alone or without some steps.
-func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) {
-	cfg.starts, trial.Register = starts, register.Of(cfg.Oracle, cfg.Target)
+func (cfg attempt) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) {
+	cfg.Starts, trial.Register = starts, register.Of(cfg.Oracle, cfg.Target)
 	trial.Own = c.Loose || c.Header.Scenario == "" || c.Header.Recorded == ""
 	trial.Awaits = func(line int) bool { return awaits(c, line) }
 	trial.Sends = func(line int) bool {
@@ -56,13 +56,13 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 	trial.Reference = func(ctx context.Context) *verdict.Result {
 		alone := cfg.referenceAlone(c)
 		alone.reportsNoBreach = false // this run must show every failure that the reference has
-		return Run(ctx, cfg.whole(c), alone)
+		return alone.run(ctx, cfg.whole(c))
 	}
 	trial.Target = func(ctx context.Context) *verdict.Result {
 		alone, own := cfg.whole(c), cfg
 		alone.Header.TargetOnly = true
 		own.Proven, own.retry, own.survivesOnly = nil, true, true
-		return Run(ctx, alone, own)
+		return own.run(ctx, alone)
 	}
 }
 
@@ -74,8 +74,8 @@ func (r *run) snapshotTrial() *judge.Case {
 	both.Target, both.Probed, both.Lie = r.cfg.Target, r.cfg.Probed, r.cfg.Lie
 	trial := &judge.Case{
 		Retries: sampleRuns, Parallel: r.cfg.copies(c),
-		Rerun:     func(ctx context.Context) *verdict.Result { return Run(ctx, c, both) },
-		Reference: func(ctx context.Context) *verdict.Result { return Run(ctx, c, alone) },
+		Rerun:     func(ctx context.Context) *verdict.Result { return both.run(ctx, c) },
+		Reference: func(ctx context.Context) *verdict.Result { return alone.run(ctx, c) },
 	}
 	if r.cfg.referenceKind() == refkind.OtherBuild {
 		trial.Pair = new(judge.Pair)
@@ -85,7 +85,7 @@ func (r *run) snapshotTrial() *judge.Case {
 
 // copies returns how many reruns of a case may go on at once. That is one for servers that slotdiff does not start, because they exist only once. Two
 // builds get more, because they may need dozens of reruns, and cases other than sheets mostly wait.
-func (cfg Config) copies(c *scenario.Case) int {
+func (cfg attempt) copies(c *scenario.Case) int {
 	for _, d := range []oracle.Driver{cfg.Oracle, cfg.Target} {
 		if _, limited := d.(oracle.Limited); limited {
 			return 1
@@ -120,7 +120,7 @@ func (r *run) adoptFailure(trial *judge.Case) bool {
 
 // whole returns a copy of a case for a run on one side. The copy sends everything that a run on both sides does, including the queries of the final
 // snapshot. Its deadline is longer, because any of its waits may time out.
-func (cfg Config) whole(c *scenario.Case) *scenario.Case {
+func (cfg attempt) whole(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	if last := len(out.Sections) - 1; cfg.takesSnapshots() && !c.Header.TargetOnly && !matrix.IsSheet(c) && last >= 0 {
 		out.Sections[last].Steps = append(out.Sections[last].Steps, FullSnapshotStep())
@@ -130,17 +130,17 @@ func (cfg Config) whole(c *scenario.Case) *scenario.Case {
 }
 
 // takesSnapshots reports whether the sides have what a final snapshot needs.
-func (cfg Config) takesSnapshots() bool {
+func (cfg attempt) takesSnapshots() bool {
 	p := cfg.Probed
 	return cfg.Snapshot && !(p.isPair() && p.AvoidsQueries())
 }
 
 // referenceAlone returns the configuration that runs a case on the reference, with the same input as in a run on both sides.
-func (cfg Config) referenceAlone(c *scenario.Case) Config {
-	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: verdict.Strict, Omit: cfg.Omit, starts: cfg.starts}
+func (cfg attempt) referenceAlone(c *scenario.Case) attempt {
+	alone := attempt{Config: Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: verdict.Strict, Omit: cfg.Omit, Starts: cfg.Starts}}
 	alone.Unrecorded, alone.SkipEnd, alone.asked, alone.reportsNoBreach = cfg.Unrecorded, cfg.SkipEnd, true, true
 	if cfg.referenceKind() == refkind.OtherBuild {
-		alone = alone.against(refkind.OtherBuild)
+		alone.ReferenceKind = refkind.OtherBuild
 		alone.Probed, alone.leftOut = cfg.Probed, cfg.leftOut
 	}
 	if cfg.OmitIn != nil {

@@ -22,7 +22,7 @@ import (
 //
 // Which suspects need a trial is certain only once all cases have ended. The reruns for the likely ones begin earlier, and the trials reuse them.
 type counting struct {
-	cfg       Config
+	cfg       attempt
 	admission *suite.Admission
 	// ctx ends the reruns. slots limits how many cases are rerun at once, and work waits for those reruns.
 	ctx   context.Context
@@ -59,13 +59,13 @@ type changedCount struct {
 }
 
 // newCounting starts to compare the counters of a suite with the given number of cases. The caller must call conclude.
-func newCounting(ctx context.Context, cfg Config, ev Events, cases, parallel int) *counting {
+func newCounting(ctx context.Context, cfg attempt, ev Events, cases, parallel int) *counting {
 	k := &counting{
 		cfg: cfg, admission: suite.NewAdmission(cfg.drivers()), slots: make(suite.Gate, max(1, parallel)), events: ev, unbegun: cases,
 		survey: counts.NewSurvey(*cfg.Probed.Counts), held: map[*verdict.Result]*heldCase{},
 		prepared: map[string]bool{}, confirmed: map[string]changedCount{},
 	}
-	k.cfg.starts = k.admission.Starts()
+	k.cfg.Starts = k.admission.Starts()
 	k.ctx, k.end = context.WithCancel(ctx)
 	go k.admission.Watch(k.ctx)
 	return k
@@ -272,7 +272,7 @@ const countLag = 40 * time.Millisecond
 // countTrial returns the functions with which the judge reruns a case and reads the servers' INFO counters. In every third rerun, the steps are
 // delayed at random, waiting steps poll the servers more often, and the counters are read late. A counter that only depends on the speed of a
 // build then varies on the reference too, and counts as noise.
-func (cfg Config) countTrial(c *scenario.Case) *judge.Case {
+func (cfg attempt) countTrial(c *scenario.Case) *judge.Case {
 	both := cfg.referenceAlone(c)
 	both.Target, both.Lie, both.Mode, both.Causes, both.SkipEnd, both.onlyCounts = cfg.Target, cfg.Lie, cfg.Mode, cfg.Causes, true, true
 	var runs atomic.Int64
@@ -281,7 +281,7 @@ func (cfg Config) countTrial(c *scenario.Case) *judge.Case {
 		if runs.Add(1)%3 == 2 {
 			own.Lag = countLag
 		}
-		return Run(ctx, cfg.whole(c), own)
+		return own.run(ctx, cfg.whole(c))
 	}}
 }
 

@@ -16,7 +16,7 @@ import (
 )
 
 // dialectOf returns the dialect of the bus that a driver's servers speak.
-func (cfg Config) dialectOf(d oracle.Driver) bus.Dialect {
+func (cfg attempt) dialectOf(d oracle.Driver) bus.Dialect {
 	if cfg.Probed == nil || cfg.Target == nil {
 		return feature.DialectOf(d.Identity())
 	}
@@ -66,7 +66,7 @@ func (p *Probed) HasBehaviorOf(c *scenario.Case, target oracle.Identity) bool {
 
 // byRecording reports whether a case is compared with its expected blocks although there is a live reference. That happens if the target has the
 // behavior that the case is about, and the reference does not.
-func (cfg Config) byRecording(c *scenario.Case) bool {
+func (cfg attempt) byRecording(c *scenario.Case) bool {
 	return cfg.Oracle != nil && cfg.Target != nil && cfg.referenceKind() != refkind.OtherBuild && !HasBehaviorOf(c, cfg.Oracle.Identity()) &&
 		cfg.Probed.HasBehaviorOf(c, cfg.Target.Identity())
 }

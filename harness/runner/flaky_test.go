@@ -52,7 +52,7 @@ func TestExitCodeOfAFlakyCase(t *testing.T) {
 		trial := &judge.Case{Retries: 3, Rerun: func(context.Context) *verdict.Result {
 			return &verdict.Result{Verdict: verdict.Pass, Steps: []verdict.Step{passed}}
 		}}
-		Config{}.equip(trial, c, nil)
+		attempt{}.equip(trial, c, nil)
 		if got := trial.Decide(t.Context(), first).Counts().ExitCode(outcome.Policy{}); got != tc.want {
 			t.Errorf("%s: exit code %d, want %d", tc.what, got, tc.want)
 		}

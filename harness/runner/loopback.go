@@ -22,7 +22,7 @@ func StaysLocal(c *scenario.Case, g loopback.Guard) error {
 }
 
 // refused returns the result of a case that [StaysLocal] rejects, or nil if the case may run.
-func refused(ctx context.Context, p prepared, cfg Config) *verdict.Result {
+func refused(ctx context.Context, p prepared, cfg attempt) *verdict.Result {
 	st, err := verb.FirstForbidden(p.c, loopback.In(ctx))
 	if err == nil {
 		return nil

@@ -48,7 +48,7 @@ func (r *run) tryFields(ctx context.Context, fields *noise.Fields) {
 	repeat := func(onStep func(*verdict.Step)) *judge.Case {
 		both := r.cfg.referenceAlone(r.c.Case)
 		both.Target, both.Lie, both.SkipEnd, both.until, both.OnStep = r.cfg.Target, r.cfg.Lie, true, slices.Max(lines), onStep
-		return &judge.Case{Parallel: r.cfg.copies(r.c.Case), Rerun: func(ctx context.Context) *verdict.Result { return Run(ctx, r.c.Case, both) }}
+		return &judge.Case{Parallel: r.cfg.copies(r.c.Case), Rerun: func(ctx context.Context) *verdict.Result { return both.run(ctx, r.c.Case) }}
 	}
 	lines = slices.Compact(lines)
 	trial, late := repeat(nil), repeat(pauseBefore(ctx, r.res, lines))

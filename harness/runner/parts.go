@@ -51,7 +51,7 @@ func (r *run) execution(ctx context.Context) execute.Config {
 	cfg := r.cfg
 	out := execute.Config{
 		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, Reference: cfg.referenceKind(), RetryPing: cfg.Again != nil,
-		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts, Strict: cfg.Probed != nil,
+		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.Starts, Strict: cfg.Probed != nil,
 		LeftOut: cfg.leftOut, TargetFirst: judge.TargetFirst(ctx), AlwaysBroken: cfg.alwaysBroken(),
 	}
 	if matrix.IsSheet(r.c.Case) {

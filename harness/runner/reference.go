@@ -26,7 +26,7 @@ func (r *run) substituted() bool {
 
 // runRecorded runs a case against its recording. It is for an oracle that only stands in for the recorded release, and has not answered as
 // recorded. changed says how its answer differed.
-func runRecorded(ctx context.Context, p prepared, cfg Config, changed string) *verdict.Result {
+func runRecorded(ctx context.Context, p prepared, cfg attempt, changed string) *verdict.Result {
 	cfg.Oracle, cfg.Reused = nil, nil
 	res := runOnce(ctx, p, cfg)
 	res.Changed = changed

@@ -18,16 +18,17 @@ func (r *run) input() register.Input {
 		Name: r.res.Case,
 		File: func() (string, []byte) { return "repro" + scenario.Ext, text },
 		Repeat: func(ctx context.Context, d oracle.Driver) {
-			cfg := Config{
-				Target: d, Seed: first.Seed, Mode: verdict.Strict, Explore: first.Explore, Unrecorded: first.Unrecorded,
+			cfg := attempt{
+				Config:  Config{Target: d, Seed: first.Seed, Mode: verdict.Strict, Explore: first.Explore, Unrecorded: first.Unrecorded},
 				leftOut: first.leftOut, survivesOnly: true,
-			}.against(first.referenceKind())
+			}
+			cfg.ReferenceKind = first.referenceKind() // even a side that runs alone is set up as in the comparison
 			if d == first.Target || first.Probed != nil && first.Probed.Reference != nil {
 				cfg.Probed, cfg.Mode = first.Probed, first.Mode
 			}
 			alone := first.whole(c)
 			alone.Header.TargetOnly = true
-			Run(ctx, alone, cfg)
+			cfg.run(ctx, alone)
 		},
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 // runReusing runs a case with a reference server that earlier cases may have used ([Config.Reused]). It returns nil if the
 // case must run on a fresh server.
-func runReusing(ctx context.Context, p prepared, cfg Config) *verdict.Result {
+func runReusing(ctx context.Context, p prepared, cfg attempt) *verdict.Result {
 	c := p.c.Case
 	if cfg.Reused == nil || cfg.Target == nil || cfg.Explore || !cfg.trusts(c, cfg.Reused) || isForeign(c, cfg.Reused) ||
 		!plan.Reusable(p.c, p.traits) {

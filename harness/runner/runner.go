@@ -43,7 +43,7 @@ type prepared struct {
 	plan   *plan.Plan // nil unless the features of the target or the reference are known
 }
 
-func prepare(source *scenario.Case, cfg Config) prepared {
+func prepare(source *scenario.Case, cfg attempt) prepared {
 	c := verb.Parse(source)
 	p := prepared{c: c, traits: plan.TraitsOf(c)}
 	if cfg.probedTarget() && cfg.Probed.buildsBoth() {
@@ -54,10 +54,10 @@ func prepare(source *scenario.Case, cfg Config) prepared {
 	return p
 }
 
-// run is one attempt at a case.
+// run is what an attempt builds up while its case runs.
 type run struct {
 	prepared
-	cfg      Config
+	cfg      attempt
 	foreign  bool                                   // the case's recorded answers need not hold for this oracle
 	builders map[verdict.Source]*execute.Substitute // set up the topology; only for sides that were probed
 	missing  feature.Set                            // what the case needs and a side lacks
@@ -79,6 +79,10 @@ type run struct {
 // is seconds on a fast clock. Result.Hurried records this. A crash, hang or broken invariant does not depend on the clock, and is not
 // rerun.
 func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
+	return attempt{Config: cfg}.run(ctx, c)
+}
+
+func (cfg attempt) run(ctx context.Context, c *scenario.Case) *verdict.Result {
 	if (c.Header.TargetOnly || c.Header.OwnAnswers) && cfg.Target != nil || cfg.byRecording(c) {
 		cfg.Oracle, cfg.Reused = nil, nil
 	}
@@ -124,7 +128,7 @@ func mayBeTiming(r *verdict.Result) bool {
 	})
 }
 
-func newRun(p prepared, cfg Config) *run {
+func newRun(p prepared, cfg attempt) *run {
 	c := p.c.Case
 	foreign := !cfg.Explore && cfg.Target != nil && isForeign(c, cfg.Oracle) || cfg.referenceKind() == refkind.OtherBuild && cfg.Oracle != nil
 	r := &run{prepared: p, cfg: cfg, foreign: foreign, builders: map[verdict.Source]*execute.Substitute{}, res: &verdict.Result{
@@ -146,7 +150,7 @@ func (r *run) chooseSides() {
 	}
 }
 
-func runOnce(ctx context.Context, p prepared, cfg Config) *verdict.Result {
+func runOnce(ctx context.Context, p prepared, cfg attempt) *verdict.Result {
 	r := newRun(p, cfg)
 	r.chooseSides()
 	if cfg.Skip != nil {

@@ -34,12 +34,12 @@ func (d Demand) SetUps(p *Probed, driver oracle.Driver) (out []SetUp) {
 
 // Try builds the set-up on the target, and returns why that failed, or "". cfg needs only Target, Probed and Pace.
 func (s SetUp) Try(ctx context.Context, cfg Config) (why string) {
-	cfg.until, cfg.onlySetUp, cfg.SkipEnd, cfg.Mode = s.until, true, true, verdict.Strict
+	cfg.SkipEnd, cfg.Mode = true, verdict.Strict
 	// Accept every cause, because a broken invariant is a result of the case, and does not mean that its set-up has failed.
 	cfg.Causes = func(*scenario.Case, *verdict.Result, *verdict.Step) []verdict.Cause {
 		return []verdict.Cause{{Known: "only the set-up is tried"}}
 	}
-	res := Run(ctx, s.c, cfg)
+	res := attempt{Config: cfg, until: s.until, onlySetUp: true}.run(ctx, s.c)
 	for _, st := range res.Steps {
 		if t := st.Target; t != nil && t.Fault != nil && (t.Fault.Kind == verdict.FaultCrash || t.Fault.Kind == verdict.FaultHang) {
 			step, _, _ := strings.Cut(st.Text, "\n")

@@ -19,7 +19,7 @@ const maxRepeats = 8
 
 // without returns a repetition of the case c that leaves out whatever made the given steps fail, so that one problem does not hide the next
 // ([judge.Pair].Without). It returns nil if there is nothing more to leave out, or if the case has been repeated too often.
-func (cfg Config) without(c *scenario.Case, steps []*verdict.Step) *judge.Case {
+func (cfg attempt) without(c *scenario.Case, steps []*verdict.Step) *judge.Case {
 	read, before := verb.Read(c), cfg
 	cfg.leftOut = slices.Clone(cfg.leftOut)
 	for _, step := range steps {
@@ -61,22 +61,22 @@ func Decide(ctx context.Context, c *scenario.Case, cfg Config, confirmed func(ke
 	if ctx.Err() != nil {
 		judge.CutShort(first)
 	}
-	trial := cfg.repetition(c)
+	trial := attempt{Config: cfg}.repetition(c)
 	trial.Retries, trial.Confirmed = sampleRuns, confirmed
 	return trial.Decide(ctx, first)
 }
 
-func (cfg Config) repetition(c *scenario.Case) *judge.Case {
+func (cfg attempt) repetition(c *scenario.Case) *judge.Case {
 	own := cfg
 	own.Proven, own.retry = nil, true
-	trial := &judge.Case{Rerun: func(ctx context.Context) *verdict.Result { return Run(ctx, c, own) }}
-	cfg.equip(trial, c, cfg.starts)
+	trial := &judge.Case{Rerun: func(ctx context.Context) *verdict.Result { return own.run(ctx, c) }}
+	cfg.equip(trial, c, cfg.Starts)
 	return trial
 }
 
 // trigger returns the line of the step to leave out so that the last of steps no longer fails. That may be an earlier step, because a step that waits
 // or receives only notices what an earlier one did.
-func (cfg Config) trigger(steps []*verb.Reading) int {
+func (cfg attempt) trigger(steps []*verb.Reading) int {
 	for _, st := range slices.Backward(steps) {
 		switch st.Op.(type) {
 		case *verb.Wait, *verb.Agree, *verb.Recv, *verb.RecvPacket, *verb.ClientRecv, *verb.Accept, *verb.Fence:
@@ -93,7 +93,7 @@ func (cfg Config) trigger(steps []*verb.Reading) int {
 
 // omit runs the case without the steps on the given lines, for [judge.Pair].Omit. If before is set, it leaves out the last step before those lines
 // that changes something instead. That step is never a set-up step, because without its set-up nothing in the case would differ.
-func (cfg Config) omit(ctx context.Context, c *scenario.Case, lines []int, before bool) *verdict.Result {
+func (cfg attempt) omit(ctx context.Context, c *scenario.Case, lines []int, before bool) *verdict.Result {
 	parsed := verb.Parse(c)
 	at := slices.IndexFunc(parsed.Steps, func(st *verb.Reading) bool { return st.Step.Line == lines[0] })
 	if before {
@@ -115,7 +115,7 @@ func (cfg Config) omit(ctx context.Context, c *scenario.Case, lines []int, befor
 		}
 	}
 	cfg.Proven, cfg.retry, cfg.Snapshot, cfg.SkipEnd = nil, true, false, true
-	return Run(ctx, c, cfg)
+	return cfg.run(ctx, c)
 }
 
 // acts reports whether a step certainly changes something, instead of only reading. A command counts if it expects a status reply, such as +OK.

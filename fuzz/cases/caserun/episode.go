@@ -125,9 +125,9 @@ func (e *Engine) runChain(ctx context.Context, ep campaign.Episode, ch *Chain, j
 func (e *Engine) run(ctx context.Context, ep campaign.Episode, j *joined) (campaign.Stats, error) {
 	cfg := runner.Config{
 		Oracle: e.env.Oracle, Target: e.env.Target, Probed: e.probed, Proven: &e.proven, Seed: ep.Seed, Mode: "strict", Explore: true,
-		Patience: Patience,
+		Patience: Patience, Starts: e.admission.Starts(),
 	}
-	res := runner.Run(ctx, j.Case, cfg.StartingThrough(e.admission.Starts()))
+	res := runner.Run(ctx, j.Case, cfg)
 	cutOff := ctx.Err()
 	if cutOff != nil && len(res.Steps) > 0 {
 		res.Steps = res.Steps[:len(res.Steps)-1] // a step that was cut short may look like anything

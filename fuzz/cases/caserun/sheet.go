@@ -11,7 +11,9 @@ import (
 
 // EnableSheets lets the engine run the sheets of two builds. reference holds the probed features of the reference.
 func (e *Engine) EnableSheets(reference feature.Server) {
-	e.pair = triage.NewPair(e.env.Pair(reference).StartingThrough(e.admission.Starts()), e.env.Baseline, e.env.Unrecorded)
+	cfg := e.env.Pair(reference)
+	cfg.Starts = e.admission.Starts()
+	e.pair = triage.NewPair(cfg, e.env.Baseline, e.env.Unrecorded)
 }
 
 // runSheet judges a sheet, and reports the steps that are findings. Once started, a sheet may run into the campaign's last seconds, because
