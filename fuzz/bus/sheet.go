@@ -65,7 +65,7 @@ func (e *Engine) sheetConfig(sheet *scenario.Case, check sheetCheck) runner.Conf
 			case check == bothSurvive:
 				parts[i].Known = "the reference's answer depends on stale memory"
 			case e.env.Baseline != nil:
-				parts[i].Known = e.env.Baseline.AcceptFinding(p)
+				parts[i].Known = verdict.Acceptance(e.env.Baseline.AcceptFinding(p))
 			}
 		}
 		return parts

@@ -112,12 +112,12 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 			known = string(g.Outcome())
 		}
 		if o := g.Outcome(); o.IsInherited() || o.IsFixed() {
-			c.Ruling, c.Differences = o, []evidence.Difference{{Cause: g.Cause}}
+			c.Ruling, c.Differences = o, []verdict.Cause{{Key: g.Cause}}
 		}
 		// A finding has no cause if it is unconfirmed, or only listed as inherited, fixed or an open bug.
 		onlyListed := c.Ruling != "" && c.Verdict == verdict.Known || g.Outcome() == outcome.Duplicate
 		if g.Reproducible() && g.Noise == 0 && !onlyListed {
-			c.Causes, c.Differences = []string{g.Cause}, []evidence.Difference{{Cause: g.Cause, Title: g.Title, Known: known != ""}}
+			c.Causes, c.Differences = []string{g.Cause}, []verdict.Cause{{Key: g.Cause, Title: g.Title, Known: verdict.Acceptance(known)}}
 			run.Causes = append(run.Causes, evidence.CauseEntry{
 				Cause: g.Cause, Kind: string(g.Kind), Title: g.Title, Count: g.Count, Case: c.Case, Reason: l.ReasonCode, Known: known,
 				ReplayCmd: g.Replay,
@@ -134,7 +134,7 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 		if l.Known != "" {
 			c.Verdict = verdict.Known
 		}
-		c.Differences = []evidence.Difference{{Cause: l.Cause, Title: l.Evidence, Known: l.Known != ""}}
+		c.Differences = []verdict.Cause{{Key: l.Cause, Title: l.Evidence, Known: verdict.Acceptance(l.Known)}}
 		run.Cases = append(run.Cases, c)
 		run.Causes = append(run.Causes, evidence.CauseEntry{
 			Cause: l.Cause, Kind: verdict.Lacks, Title: l.Evidence, Count: 1, Case: c.Case, Known: l.Known, ReplayCmd: s.again(),

@@ -110,7 +110,7 @@ func (p *Part) describe(g *triage.Finding, policy outcome.Policy) {
 		_, text, _ := strings.Cut(string(t.Text()), "\n")
 		step.Text = strings.TrimSpace(strings.Replace(text, "\n\n", "\n", 1))
 	}
-	c := verdict.Cause{Key: cause.Stable(g.Cause), Kind: string(g.Kind), Title: g.Title, Line: step.Line, Known: g.Known, Rates: g.Rates}
+	c := verdict.Cause{Key: cause.Stable(g.Cause), Kind: string(g.Kind), Title: g.Title, Line: step.Line, Known: verdict.Acceptance(g.Known), Rates: g.Rates}
 	if o != outcome.Different && o != outcome.Accepted {
 		c.Outcome = o
 	}

@@ -42,7 +42,7 @@ func NewPair(cfg runner.Config, b *baseline.Baseline, unrecorded bool) *Pair {
 		parts := cause.Parts(c, res, step)
 		for i, p := range parts {
 			if b != nil && (cause.Kind(p.Kind) == causekey.Divergence || cause.Kind(p.Kind) == cause.Invariant) {
-				parts[i].Known = b.AcceptFinding(p)
+				parts[i].Known = verdict.Acceptance(b.AcceptFinding(p))
 			}
 		}
 		return parts

@@ -142,7 +142,7 @@ func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.S
 			found[i] = b.AcceptCause(c, v)
 		}
 		if v := &found[i]; b.ReferenceKind == refkind.OtherBuild && v.Outcome == outcome.FixedAnswer {
-			v.Known = "fixed: " + v.Bug
+			v.Known = verdict.Acceptance("fixed: " + v.Bug)
 		}
 	}
 	return found
@@ -162,14 +162,15 @@ func (b *Baseline) ListsAll(c *scenario.Case, res *verdict.Result, step *verdict
 func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause {
 	v.Key = cause.Stable(v.Key)
 	recorded := v
-	v.Known, v.Ends = b.AcceptHit(HitOf(v, c.Name()))
+	reason, ends := b.AcceptHit(HitOf(v, c.Name()))
+	v.Known, v.Ends = verdict.Acceptance(reason), ends
 	v.Known, v.Ends = cmp.Or(v.Known, recorded.Known), v.Ends || recorded.Ends
 	learns := b.file != "" || b.offers
 	excused := v.Outcome != "" && b.ReferenceKind == refkind.OtherBuild // between two builds, such a difference passes without an entry
 	if v.Known != "" {
 		v.Outcome = ""
 	} else if learns && !excused {
-		v.Known, v.New, v.Outcome = "new for "+b.file, true, "" // [Baseline.Write] says what became of it
+		v.Known, v.New, v.Outcome = verdict.Acceptance("new for "+b.file), true, "" // [Baseline.Write] says what became of it
 	}
 	return v
 }
@@ -186,7 +187,7 @@ func (b *Baseline) Account(sum *evidence.Summary) {
 		}
 		b.Skip(c.Case)
 		for _, d := range c.Differences {
-			b.AcceptHit(hitOf(c, d))
+			b.AcceptHit(HitOf(d, c.Case))
 		}
 		b.Ran(c.Case, c.Verdict == verdict.Pass || c.Verdict == verdict.Known && c.EndedEarly == "")
 	}

@@ -55,7 +55,7 @@ func TestUpdateAcceptsOnlyWhatWasSeen(t *testing.T) {
 			t.Errorf("an update does not accept %v", h)
 		}
 		sum.Cases = append(sum.Cases, evidence.CaseEntry{
-			Case: h.name, Mode: verdict.Strict, Differences: []evidence.Difference{{Cause: h.key, Step: h.step, Value: h.value, New: true}},
+			Case: h.name, Mode: verdict.Strict, Differences: []verdict.Cause{{Key: h.key, Step: h.step, Value: h.value, New: true}},
 		})
 	}
 	if notes, err := b.Write(sum); err != nil || len(notes) != 1 || !strings.HasPrefix(notes[0], "2 new entries in ") {
@@ -80,7 +80,7 @@ func TestSnapshotEntries(t *testing.T) {
 	const key = "divergence snapshot: address"
 	name := file(t, "")
 	_, err := load(t, true, name).Write(&evidence.Summary{Causes: []evidence.CauseEntry{{Cause: key}}, Cases: []evidence.CaseEntry{{
-		Case: "x/a", Mode: verdict.Strict, Differences: []evidence.Difference{{Cause: key, Step: "aaaaaa", Value: "11111111", New: true}},
+		Case: "x/a", Mode: verdict.Strict, Differences: []verdict.Cause{{Key: key, Step: "aaaaaa", Value: "11111111", New: true}},
 	}}})
 	if err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func TestCrashIsOnlyOfferedAsSkip(t *testing.T) {
 func TestStaleEntriesNeedAFullRun(t *testing.T) {
 	b := load(t, false, file(t, "ok | "+wrongSlot+" | used\nok | "+wrongType+" | fixed\n"))
 	b.Account(&evidence.Summary{Cases: []evidence.CaseEntry{
-		{Case: "x/a", Mode: verdict.Strict, Verdict: verdict.Known, Differences: []evidence.Difference{{Cause: wrongSlot}}},
+		{Case: "x/a", Mode: verdict.Strict, Verdict: verdict.Known, Differences: []verdict.Cause{{Key: wrongSlot}}},
 	}})
 	if part, full := b.StaleCount(false), b.StaleCount(true); part != 0 || full != 1 || !strings.Contains(b.Notes(true)[1], ":2: "+wrongType) {
 		t.Errorf("%d stale after some cases, %d after all: %q", part, full, b.Notes(true))
@@ -181,9 +181,9 @@ func TestEntryOfSeveralCauses(t *testing.T) {
 		Cases: []evidence.CaseEntry{{
 			Case: "x/a", Mode: verdict.Strict,
 			Phases: []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a SET k v NX"}, {Line: 2, Text: "a GET k"}}}},
-			Differences: []evidence.Difference{
-				{Cause: refused, Title: "the write", Line: 1, Subject: "SET", Want: "+OK", Step: "aaaaaa", Value: "11111111", New: true},
-				{Cause: wrongType, Title: "the read", Line: 2, Origin: 1, Subject: "GET", Step: "bbbbbb", Value: "22222222", New: true},
+			Differences: []verdict.Cause{
+				{Key: refused, Title: "the write", Line: 1, Subject: "SET", Want: "+OK", Step: "aaaaaa", Value: "11111111", New: true},
+				{Key: wrongType, Title: "the read", Line: 2, Origin: 1, Subject: "GET", Step: "bbbbbb", Value: "22222222", New: true},
 			},
 		}},
 	})
@@ -205,12 +205,12 @@ func TestEntryOfSeveralCauses(t *testing.T) {
 
 // One cell stands for all that differ alike, so the entry has to name the options of the others.
 func TestEntryNamesItsOptions(t *testing.T) {
-	d := evidence.Difference{Cause: wrongType, Title: "a cell", New: true}
+	d := verdict.Cause{Key: wrongType, Title: "a cell", New: true}
 	d.Cell.Call, d.Cell.Options = "SET k v IFEQ v", "IFNE IFEQ"
 	name := file(t, "")
 	_, err := load(t, true, name).Write(&evidence.Summary{
 		Causes: []evidence.CauseEntry{{Cause: wrongType}},
-		Cases:  []evidence.CaseEntry{{Case: "x/a", Mode: verdict.Strict, Differences: []evidence.Difference{d}}},
+		Cases:  []evidence.CaseEntry{{Case: "x/a", Mode: verdict.Strict, Differences: []verdict.Cause{d}}},
 	})
 	if text := string(setuptest.Read(t, name)); err != nil || !strings.Contains(text, "differ: IFEQ IFNE") {
 		t.Errorf("%v:\n%s", err, text)

@@ -35,7 +35,7 @@ func (b *Baseline) nameBugs(c *scenario.Case, step *verdict.Step, found []verdic
 			v := &found[i]
 			v.Title, v.Bug, v.Remark = v.Title+"; "+remark, bug.Name, remark+advice
 			if fixed && v.Known == "" {
-				v.Known, v.Outcome = b.AcceptFix(bug), outcome.FixedAnswer
+				v.Known, v.Outcome = verdict.Acceptance(b.AcceptFix(bug)), outcome.FixedAnswer
 			}
 			if key := causekey.Parse(v.Key); c.Header.OwnAnswers { // bugs whose symptoms look alike stay apart
 				key.After = bug.Name

@@ -11,10 +11,10 @@ func TestARandomOrderIsAcceptedInEveryCase(t *testing.T) {
 	const key = "divergence HKEYS: in array bulk of another value"
 	for _, varies := range []bool{false, true} {
 		name := file(t, "")
-		d := evidence.Difference{Cause: key, Title: "HKEYS", Step: "aaaaaa", Value: "bbbbbbbb", New: true, Reordered: true, Varies: varies}
+		d := verdict.Cause{Key: key, Title: "HKEYS", Step: "aaaaaa", Value: "bbbbbbbb", New: true, Reordered: true, Varies: varies}
 		_, err := load(t, true, name).Write(&evidence.Summary{
 			Causes: []evidence.CauseEntry{{Cause: key, Case: "data/one"}},
-			Cases:  []evidence.CaseEntry{{Case: "data/one", Mode: verdict.Strict, Causes: []string{key}, Differences: []evidence.Difference{d}}},
+			Cases:  []evidence.CaseEntry{{Case: "data/one", Mode: verdict.Strict, Causes: []string{key}, Differences: []verdict.Cause{d}}},
 		})
 		if err != nil {
 			t.Fatal(err)

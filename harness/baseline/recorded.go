@@ -61,7 +61,7 @@ func (b *Baseline) acceptRecorded(c *scenario.Case, res *verdict.Result, step *v
 		if step.Target.FaultKind() == verdict.FaultInvariant &&
 			r.End == (panel.End{Step: number, Kind: panel.Fails, Reason: runner.RecordedFault(step.Target.Fault)}) {
 			for i := range found {
-				found[i].Known, found[i].Ends = r.Server.Short()+" breaks the same invariant", true
+				found[i].Known, found[i].Ends = verdict.Acceptance(r.Server.Short()+" breaks the same invariant"), true
 			}
 		}
 		lines, differs := r.Answers[number]
@@ -78,7 +78,7 @@ func (b *Baseline) acceptRecorded(c *scenario.Case, res *verdict.Result, step *v
 		for i, v := range found {
 			isSame := func(t verdict.Cause) bool { return t.Key == v.Key && t.Exact == v.Exact && t.Value == v.Value }
 			if exact || slices.ContainsFunc(theirs, isSame) {
-				found[i].Known = r.Server.Short() + " answers the same"
+				found[i].Known = verdict.Acceptance(r.Server.Short() + " answers the same")
 			}
 		}
 	}

@@ -47,7 +47,7 @@ func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 		written[key] = true
 	}
 	for _, entry := range sum.Entries(func(h evidence.Hit) bool { return h.New && (shuffled == nil || !h.Reordered) }) {
-		s := Section{Severity: causekey.SeverityOf(entry[0].Cause), Entries: b.entries(entry)}
+		s := Section{Severity: causekey.SeverityOf(entry[0].Key), Entries: b.entries(entry)}
 		sections, fresh = append(sections, s), fresh+len(s.Entries)
 		for _, key := range entry.Keys() {
 			written[key] = true
@@ -106,7 +106,7 @@ func (b *Baseline) verify(sum *evidence.Summary) error {
 			if h.In.Mode != next.Mode() {
 				next.SetMode(h.In.Mode)
 			}
-			if reason, _ := next.AcceptHit(hitOf(h.In, h.Difference)); reason == "" {
+			if reason, _ := next.AcceptHit(HitOf(h.Cause, h.In.Case)); reason == "" {
 				return fmt.Errorf("--update-baseline: %s still does not accept %s; leave the case out with the line: skip | %s | REASON",
 					b.file, describe(h), Pattern(NameIn(b.file, h.In.Case)))
 			}
@@ -118,7 +118,7 @@ func (b *Baseline) verify(sum *evidence.Summary) error {
 // varying names the cases with a new difference whose value is not the same in every run.
 func varying(sum *evidence.Summary) (names []string) {
 	for i := range sum.Cases {
-		if c := &sum.Cases[i]; slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Varies && d.Value != "" && !d.Reordered }) {
+		if c := &sum.Cases[i]; slices.ContainsFunc(c.Differences, func(d verdict.Cause) bool { return d.Varies && d.Value != "" && !d.Reordered }) {
 			names = append(names, c.Case)
 		}
 	}
@@ -151,17 +151,10 @@ func (b *Baseline) Unlisted(sum *evidence.Summary) {
 			b.SetMode(c.Mode)
 		}
 		for j := range c.Differences {
-			if reason, _ := b.AcceptHit(hitOf(c, c.Differences[j])); reason != "" {
+			if reason, _ := b.AcceptHit(HitOf(c.Differences[j], c.Case)); reason != "" {
 				c.Differences[j].New = false
 			}
 		}
-	}
-}
-
-func hitOf(c *evidence.CaseEntry, d evidence.Difference) Hit {
-	return Hit{
-		Cause: d.Cause, Case: c.Case, General: d.General, Exact: d.Exact, Follows: d.Follows, Step: d.Step, Value: d.Value, Parts: d.Parts,
-		Reordered: d.Reordered,
 	}
 }
 
@@ -190,8 +183,8 @@ func (b *Baseline) entries(hits evidence.Hits) []Difference {
 	for _, h := range hits {
 		if h.Subject != causekey.Counter && h.Subject != causekey.AlwaysBroken {
 			others = append(others, h)
-		} else if !slices.ContainsFunc(anywhere, func(e Difference) bool { return e.Cause == h.Cause }) {
-			anywhere = append(anywhere, Difference{Cause: h.Cause, Reason: describe(h), Once: b.once})
+		} else if !slices.ContainsFunc(anywhere, func(e Difference) bool { return e.Cause == h.Key }) {
+			anywhere = append(anywhere, Difference{Cause: h.Key, Reason: describe(h), Once: b.once})
 		}
 	}
 	return append(b.listedEntries(others), anywhere...)
@@ -217,7 +210,7 @@ func (b *Baseline) listedEntries(hits evidence.Hits) (out []Difference) {
 			e.Also = "options in the calls that differ: " + strings.Join(options, " ") + "\n"
 		}
 		for _, h := range own.Others() {
-			if g, _ := causekey.GroupOf(h.Cause); g.Theme != causekey.MissingCommands { // the cause lists those
+			if g, _ := causekey.GroupOf(h.Key); g.Theme != causekey.MissingCommands { // the cause lists those
 				e.Also += describe(h) + "\n"
 			}
 		}
@@ -234,7 +227,7 @@ func describe(h evidence.Hit) string {
 	return fmt.Sprintf("%s (%s)", safetext.Ellipsis(safetext.Line(h.Caption()), maxReason), placeOf(h.In.Case, h.Line))
 }
 
-func exact(h evidence.Hit) string { return cmp.Or(h.Exact, h.Cause) }
+func exact(h evidence.Hit) string { return cmp.Or(h.Exact, h.Key) }
 
 // value is empty if later runs may show another.
 func value(h evidence.Hit) string {
@@ -253,7 +246,7 @@ func (b *Baseline) listing(cause string, hits evidence.Hits) *Listing {
 		if i == 0 || hits[i-1].In.Case != h.In.Case {
 			cases = append(cases, Listed{Case: NameIn(b.lastFile(), h.In.Case)})
 		}
-		hit, last := hitOf(h.In, h.Difference), &cases[len(cases)-1]
+		hit, last := HitOf(h.Cause, h.In.Case), &cases[len(cases)-1]
 		for _, step := range hit.Steps(cause, h.Varies) {
 			if h.Step != "" && !slices.Contains(last.Steps, step) {
 				last.Steps = append(last.Steps, step)

@@ -45,7 +45,7 @@ type CaseEntry struct {
 	// Causes are the keys of the entries of [Summary.Causes] that the case shows, in the order of its steps.
 	Causes []string `json:"causes,omitempty"`
 	// Differences has every occurrence of those causes, with what a baseline needs to match it.
-	Differences []Difference `json:"differences,omitempty"`
+	Differences []verdict.Cause `json:"differences,omitempty"`
 	// Agreeing names the real servers that answer the case as the target does, under --oracle recorded:any.
 	Agreeing []string `json:"agreeing,omitempty"`
 	// Masked, Accepted and ReferenceBugs count the answers that a mask, a baseline and a known bug of the reference have excused. A case
@@ -73,65 +73,23 @@ type CaseEntry struct {
 	LastLine int `json:"last_line,omitempty"`
 }
 
-// Difference is one occurrence of a cause in a case; see [verdict.Cause].
-type Difference struct {
-	Cause    string `json:"cause"`
-	Exact    string `json:"exact,omitempty"`
-	Follows  bool   `json:"follows,omitempty"`
-	Replaced bool   `json:"replaced_by_hook,omitempty"`
-	General  string `json:"general,omitempty"` // left out if it equals Cause
-	Step     string `json:"step,omitempty"`
-	Value    string `json:"value,omitempty"`
-	Parts    string `json:"parts,omitempty"`
-	// Bug is the known bug of a real server that the target has here, or has fixed, and Remark says which of the two.
-	Bug    string `json:"bug,omitempty"`
-	Remark string `json:"remark,omitempty"`
-	// Known is set if the difference is accepted or excused. New is set if an update of the baseline has just accepted it. Varies is set only
-	// together with New.
-	Known  bool `json:"known,omitempty"`
-	New    bool `json:"new,omitempty"`
-	Varies bool `json:"varies,omitempty"`
-	// Intended is set if the difference is accepted, and its entry is not still waiting for review.
-	Intended bool `json:"intended,omitempty"`
-	// Reordered is set if the answers differ only in an order that the command does not promise.
-	Reordered bool `json:"reordered,omitempty"`
-	// Ruling is set for a crash, a hang or a broken invariant that two builds have shown to be inherited or fixed.
-	Ruling  outcome.Outcome `json:"ruling,omitempty"`
-	Title   string          `json:"title,omitempty"`
-	Line    int             `json:"line,omitempty"`
-	Origin  int             `json:"effect_of_line,omitempty"`
-	Subject string          `json:"subject,omitempty"`
-	Want    string          `json:"want,omitempty"`
-	Got     string          `json:"got,omitempty"`
-	// Data names the key that differs and both of its values, if Want and Got are digests of the data. See [verdict.Cause].Data.
-	Data string `json:"data,omitempty"`
-	// EffectOf is set for a difference in a counter that is the effect of another difference. It names that other cause.
-	EffectOf string `json:"effect_of,omitempty"`
-	// Added has the kind and the names of what the target has gained, such as new commands or fields, if the builds differ in nothing else here.
-	Added string `json:"added,omitempty"`
-	// Rates says how often each of two builds has shown the difference, if the reruns of this case have confirmed it.
-	Rates string `json:"rates,omitempty"`
-	// Cell is the call that differs, if the step is a row of a sheet. It is zero for any other step.
-	Cell verdict.Cell `json:"cell,omitzero"`
-}
-
-func differences(causes []verdict.Cause) (out []Difference) {
-	seen := map[Difference]bool{}
+// differences returns the causes of a case as a summary keeps them, each once.
+func differences(causes []verdict.Cause) (out []verdict.Cause) {
+	seen := map[verdict.Cause]bool{}
 	for _, c := range causes {
-		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value, Parts: c.Parts}
-		d.Bug, d.Remark, d.Known, d.New, d.Varies = c.Bug, c.Remark, c.Known != "", c.New, c.New && c.Varies
-		d.Title, d.Line, d.Origin, d.Subject, d.Want, d.Got, d.Cell = c.Title, c.Line, c.Origin, c.Subject, c.Want, c.Got, c.Cell
-		d.Rates, d.EffectOf, d.Added, d.Reordered, d.Data = c.Rates, c.EffectOf, c.Added, c.Reordered, c.Data
-		d.Intended = d.Known && !d.New && !strings.Contains(c.Known, outcome.NotReviewed)
-		if isRuledFailure(c) {
-			d.Ruling = c.Outcome
+		c.Kind, c.Input, c.Ends, c.AddedInput, c.Varies = "", "", false, false, c.New && c.Varies
+		if c.Known != "" {
+			c.Known, c.Intended = verdict.ReasonNotStored, !c.New && !strings.Contains(string(c.Known), outcome.NotReviewed)
 		}
-		if c.General != c.Key {
-			d.General = c.General
+		if !isRuledFailure(c) {
+			c.Outcome = ""
 		}
-		if !seen[d] {
-			seen[d] = true
-			out = append(out, d)
+		if c.General == c.Key {
+			c.General = ""
+		}
+		if !seen[c] {
+			seen[c] = true
+			out = append(out, c)
 		}
 	}
 	return out

@@ -61,7 +61,7 @@ func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 		}
 		keys = append(keys, c.Key)
 		*g = append(*g, CauseEntry{
-			Cause: c.Key, Kind: c.Kind, Title: c.Title, Count: 1, Case: res.Case, Line: c.Line, Reason: res.Reason, Known: c.Known,
+			Cause: c.Key, Kind: c.Kind, Title: c.Title, Count: 1, Case: res.Case, Line: c.Line, Reason: res.Reason, Known: string(c.Known),
 			ReplayCmd: replay,
 		})
 	}

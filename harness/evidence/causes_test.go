@@ -30,7 +30,7 @@ func TestCauses(t *testing.T) {
 	_, s := finish(t, r, nil)
 	entry := func(c verdict.Cause, n int, first string) CauseEntry {
 		return CauseEntry{
-			Cause: c.Key, Kind: c.Kind, Title: c.Title, Count: n, Case: first, Line: c.Line, Known: c.Known,
+			Cause: c.Key, Kind: c.Kind, Title: c.Title, Count: n, Case: first, Line: c.Line, Known: string(c.Known),
 			Severity: causekey.SeverityOf(c.Key).String(),
 			Reason:   "cluster.redirect_reply_contract_violation", ReplayCmd: r.Replay(first, "strict", result(verdict.Fail, first).Seed),
 		}
@@ -107,7 +107,7 @@ func TestSeverityComesFirst(t *testing.T) {
 func TestNextIsNotWhatTheHookReplaces(t *testing.T) {
 	const admin, wording = "lacks CLUSTER administration", "divergence any error: wording of -CROSSSLOT"
 	cases := []CaseEntry{
-		{Profile: "routing", NotRun: true, Causes: []string{admin}, Differences: []Difference{{Cause: admin, Replaced: true}}},
+		{Profile: "routing", NotRun: true, Causes: []string{admin}, Differences: []verdict.Cause{{Key: admin, Replaced: true}}},
 		{Profile: "routing", Verdict: verdict.Fail, Causes: []string{wording}},
 	}
 	if next := scores(cases)[0].Next; next != wording {

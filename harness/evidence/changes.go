@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
@@ -33,7 +34,7 @@ func (s *Summary) survey() survey {
 	}
 	for i := range s.Cases {
 		for _, d := range s.Cases[i].Differences {
-			for _, mark := range d.codeMarks() {
+			for _, mark := range codeMarks(d) {
 				if !slices.Contains(out.codes[mark], d.Subject) {
 					out.codes[mark] = append(out.codes[mark], d.Subject)
 				}
@@ -49,8 +50,8 @@ func (s *Summary) survey() survey {
 var quotesCommand = lazyre.New(`unknown command '([^']+)'|unknown subcommand '([^']+)'\. Try (\w+) HELP`)
 
 // OneSided returns the command that one side refuses as unknown, if that is the difference. In a pipeline, only the error says which it is.
-func (d *Difference) OneSided() string {
-	switch k, want, got := d.key(), refused(d.Want), refused(d.Got); {
+func (h *Hit) OneSided() string {
+	switch k, want, got := h.key(), refused(h.Want), refused(h.Got); {
 	case (want == "") != (got == ""):
 		return want + got
 	case k.Got == causekey.UnknownCommand || k.Want == causekey.UnknownCommand:
@@ -69,7 +70,7 @@ func refused(answer string) string {
 }
 
 // codeMarks names the error codes that only one answer of a cell has, with its situation. ERR says too little.
-func (d *Difference) codeMarks() (marks []string) {
+func codeMarks(d verdict.Cause) (marks []string) {
 	want, _ := causekey.ErrorCode(d.Want)
 	got, _ := causekey.ErrorCode(d.Got)
 	for i, code := range []string{want, got} {
@@ -98,8 +99,8 @@ func (all survey) gain(h *Hit) string {
 var commonError = lazyre.New(`syntax error$|not an integer|not a valid|out of range|no such key|unknown command`)
 
 // check names the check that refuses a request in just one release. It is empty unless the error shows which check it is.
-func (d *Difference) check() string {
-	answers := [2]string{d.Want, d.Got}
+func (h *Hit) check() string {
+	answers := [2]string{h.Want, h.Got}
 	for i, answer := range answers {
 		text, _, _ := strings.Cut(answer, " script: ")
 		if strings.HasPrefix(text, "-ERR ") && !commonError.MatchString(text) && !strings.Contains(answers[1-i], "ERR ") {
@@ -112,7 +113,7 @@ func (d *Difference) check() string {
 // changeMark returns what the hits of one entry share. id is the mark that the key alone gives.
 func (h *Hit) changeMark(id string, all survey) string {
 	k, args := h.key(), h.arguments()
-	codes := slices.DeleteFunc(h.codeMarks(), func(mark string) bool { return len(all.codes[mark]) <= many })
+	codes := slices.DeleteFunc(codeMarks(h.Cause), func(mark string) bool { return len(all.codes[mark]) <= many })
 	switch {
 	case h.Added != "":
 		return "the new " + h.Added

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 )
 
@@ -21,13 +22,13 @@ func origins(hits Hits) map[int]int {
 	first, out := map[place]int{}, map[int]int{}
 	for i, h := range slices.Backward(hits) {
 		if h.Origin == 0 && !h.Follows {
-			first[place{h.In, h.Line, "", h.Added}], first[place{nil, 0, h.Cause, h.Added}] = i, i
+			first[place{h.In, h.Line, "", h.Added}], first[place{nil, 0, h.Key, h.Added}] = i, i
 		}
 	}
 	for i, h := range hits {
 		if at, found := first[place{h.In, h.Origin, "", h.Added}]; found && h.Origin != 0 {
 			out[i] = at
-		} else if at, found := first[place{nil, 0, h.Cause, h.Added}]; found && h.Follows {
+		} else if at, found := first[place{nil, 0, h.Key, h.Added}]; found && h.Follows {
 			out[i] = at
 		}
 	}
@@ -35,7 +36,7 @@ func origins(hits Hits) map[int]int {
 		if h.EffectOf == "" {
 			continue
 		}
-		if at := slices.IndexFunc(hits, func(o Hit) bool { return o.Cause == h.EffectOf }); at >= 0 {
+		if at := slices.IndexFunc(hits, func(o Hit) bool { return o.Key == h.EffectOf }); at >= 0 {
 			out[i] = at
 		}
 	}
@@ -72,8 +73,8 @@ func joinMarked(hits Hits, mark func(*Hit) string) (out []Hits) {
 
 // comesFirst reports whether no earlier step of its case has changed. The cells of a sheet do not depend on each other.
 func (h *Hit) comesFirst() bool {
-	return h.Cell.Call != "" || !slices.ContainsFunc(h.In.Differences, func(d Difference) bool {
-		return d.Line > 0 && (d.Line < h.Line || h.Line == 0) && d.Added == "" && (!d.Known || d.New)
+	return h.Cell.Call != "" || !slices.ContainsFunc(h.In.Differences, func(d verdict.Cause) bool {
+		return d.Line > 0 && (d.Line < h.Line || h.Line == 0) && d.Added == "" && (d.Known == "" || d.New)
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -36,8 +37,8 @@ func entriesOf(cases string) []evidence.Hits {
 				if subject == causekey.AnyError { // its key does not name the command
 					subject = strings.Fields(f[0])[1]
 				}
-				c.Differences = append(c.Differences, evidence.Difference{
-					Cause: k.String(), Title: name, Line: line, Origin: origin, Subject: subject, Want: f[1], Got: f[2],
+				c.Differences = append(c.Differences, verdict.Cause{
+					Key: k.String(), Title: name, Line: line, Origin: origin, Subject: subject, Want: f[1], Got: f[2],
 				})
 				s.Causes = evidence.MergeCauses(s.Causes, []evidence.CauseEntry{{Cause: k.String(), Kind: k.Kind, Case: c.Case}})
 			}

@@ -15,7 +15,7 @@ import (
 
 // Hit is a difference with its cause and its case.
 type Hit struct {
-	Difference
+	verdict.Cause
 	Of *CauseEntry
 	In *CaseEntry
 	// Later is set if it is in its entry only as the effect of an earlier hit.
@@ -45,7 +45,7 @@ func (s *Summary) BetweenReleases() bool {
 // many is the most commands, or cases, that an entry lists or distinguishes one by one.
 const many = 8
 
-func (d *Difference) key() causekey.Key { return causekey.Parse(d.Cause) }
+func (h *Hit) key() causekey.Key { return causekey.Parse(h.Key) }
 
 // Entries joins the hits that keep selects into entries, in the order of their causes. Between two releases, what has changed in old
 // behavior comes first.
@@ -57,7 +57,7 @@ func (s *Summary) Entries(keep func(Hit) bool) []Hits {
 	}
 	survey := s.survey()
 	entries := joinParts(joinMarked(all, func(h *Hit) string {
-		id := causekey.EntryID(h.Cause, releases)
+		id := causekey.EntryID(h.Key, releases)
 		if releases && !h.Follows && h.Subject != causekey.Counter || h.Added != "" {
 			return h.changeMark(id, survey)
 		}
@@ -120,16 +120,16 @@ func (s *Summary) hits() map[string][]Hit {
 	for i := range s.Cases {
 		c := &s.Cases[i]
 		for _, d := range c.shown() {
-			e := causes[d.Cause]
+			e := causes[d.Key]
 			if e == nil {
 				continue
 			}
-			out[d.Cause] = append(out[d.Cause], Hit{Difference: d, Of: e, In: c})
+			out[d.Key] = append(out[d.Key], Hit{Cause: d, Of: e, In: c})
 		}
 	}
 	for key, e := range causes { // no cause is dropped, even if its case does not list it
 		if i := slices.IndexFunc(s.Cases, func(c CaseEntry) bool { return c.Case == e.Case }); out[key] == nil && i >= 0 {
-			out[key] = []Hit{{Difference: Difference{Cause: key, Title: e.Title, Line: e.Line, Known: e.Known != ""}, Of: e, In: &s.Cases[i]}}
+			out[key] = []Hit{{Cause: verdict.Cause{Key: key, Title: e.Title, Line: e.Line, Known: verdict.Acceptance(e.Known)}, Of: e, In: &s.Cases[i]}}
 		}
 	}
 	later := func(h Hit) int {
@@ -152,9 +152,9 @@ func (s *Summary) hits() map[string][]Hit {
 }
 
 // shown returns the differences that count for a case.
-func (c *CaseEntry) shown() []Difference {
+func (c *CaseEntry) shown() []verdict.Cause {
 	if c.Ruling != "" { // some may be forgiven
-		return slices.DeleteFunc(slices.Clone(c.Differences), func(d Difference) bool { return !slices.Contains(c.Causes, d.Cause) })
+		return slices.DeleteFunc(slices.Clone(c.Differences), func(d verdict.Cause) bool { return !slices.Contains(c.Causes, d.Key) })
 	}
 	return c.Differences
 }
@@ -173,8 +173,8 @@ func (e Hits) Cases() (out []*CaseEntry) {
 // Keys lists the keys of the entry's causes.
 func (e Hits) Keys() (out []string) {
 	for _, h := range e {
-		if !slices.Contains(out, h.Cause) {
-			out = append(out, h.Cause)
+		if !slices.Contains(out, h.Key) {
+			out = append(out, h.Key)
 		}
 	}
 	return out
@@ -196,16 +196,16 @@ var particular = lazyre.New(`\$[\w.]+|\b[0-9a-f]{40}\b|[0-9]+`)
 func (e Hits) Others() (out []Hit) {
 	seen, count := map[string]bool{}, map[string]int{}
 	for _, h := range e {
-		count[h.Cause]++
+		count[h.Key]++
 	}
 	for i, h := range e {
-		id := h.Cause
+		id := h.Key
 		switch k := h.key(); {
 		case h.OneSided() != "" && k.Got != causekey.UnknownCommand:
 			id = h.OneSided()
 		case k.Subject == causekey.AnyError:
 			id += particular.ReplaceAllString(h.Got, "")
-		case k.IsVague() && h.Cell.Call == "" && count[h.Cause] <= many: // only its case says what it is
+		case k.IsVague() && h.Cell.Call == "" && count[h.Key] <= many: // only its case says what it is
 			name, _ := scenario.SplitMix(h.In.Case)
 			id = name + particular.ReplaceAllString(h.Title, "")
 		case k.Kind == causekey.Divergence && !k.Anywhere() && !k.OfFacts() && k.Got != causekey.UnknownCommand:
@@ -213,7 +213,7 @@ func (e Hits) Others() (out []Hit) {
 			if k.InView() {
 				id += k.Got
 			}
-			if byTarget, byReference := k.Refusals(); h.Cell.Call != "" && (byTarget || byReference) && seen[h.Cause] {
+			if byTarget, byReference := k.Refusals(); h.Cell.Call != "" && (byTarget || byReference) && seen[h.Key] {
 				continue
 			}
 		}
@@ -221,7 +221,7 @@ func (e Hits) Others() (out []Hit) {
 			out = append(out, h)
 		}
 		seen[id] = seen[id] || !h.Follows
-		seen[h.Cause] = seen[h.Cause] || !h.Follows
+		seen[h.Key] = seen[h.Key] || !h.Follows
 	}
 	return out
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -89,10 +90,10 @@ func TestChangesBetweenReleases(t *testing.T) {
 		s := evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
 		for i, text := range tc.hits {
 			name, f := fmt.Sprint("x/", i), strings.Split("divergence "+text+"|||", "|")
-			d := evidence.Difference{Cause: f[0], Title: text, Line: 2, Subject: causekey.Parse(f[0]).Subject, Want: f[2], Got: f[3]}
+			d := verdict.Cause{Key: f[0], Title: text, Line: 2, Subject: causekey.Parse(f[0]).Subject, Want: f[2], Got: f[3]}
 			steps := evidence.Phase{Passed: []evidence.Brief{{Line: 1, Text: f[4]}}, Bad: []evidence.StepEntry{{Line: 2, Text: "a " + f[1]}}}
-			s.Cases = append(s.Cases, evidence.CaseEntry{Case: name, Differences: []evidence.Difference{d}, Phases: []evidence.Phase{steps}})
-			s.Causes = evidence.MergeCauses(s.Causes, []evidence.CauseEntry{{Cause: d.Cause, Case: name}})
+			s.Cases = append(s.Cases, evidence.CaseEntry{Case: name, Differences: []verdict.Cause{d}, Phases: []evidence.Phase{steps}})
+			s.Causes = evidence.MergeCauses(s.Causes, []evidence.CauseEntry{{Cause: d.Key, Case: name}})
 		}
 		if got := s.Entries(func(evidence.Hit) bool { return true }); len(got) != tc.want {
 			t.Errorf("%s: %d entries, want %d", tc.what, len(got), tc.want)
@@ -106,13 +107,13 @@ func TestGainedOptions(t *testing.T) {
 	s := evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
 	for i, options := range []string{"KEEPREF DELREF", "IDMP", ""} {
 		name := fmt.Sprint("x/", i)
-		d := evidence.Difference{Cause: "divergence XADD: bulk, not " + old, Title: "t", Line: 1, Subject: "XADD", Want: old, Got: `"1-1"`}
+		d := verdict.Cause{Key: "divergence XADD: bulk, not " + old, Title: "t", Line: 1, Subject: "XADD", Want: old, Got: `"1-1"`}
 		if options != "" {
 			d.Cell.Call, d.Cell.Options = "XADD k "+strings.Fields(options)[0], options
 		}
 		steps := evidence.Phase{Bad: []evidence.StepEntry{{Line: 1, Text: "a XADD k delref * f v"}}}
-		s.Cases = append(s.Cases, evidence.CaseEntry{Case: name, Differences: []evidence.Difference{d}, Phases: []evidence.Phase{steps}})
-		s.Causes = evidence.MergeCauses(s.Causes, []evidence.CauseEntry{{Cause: d.Cause, Case: name}})
+		s.Cases = append(s.Cases, evidence.CaseEntry{Case: name, Differences: []verdict.Cause{d}, Phases: []evidence.Phase{steps}})
+		s.Causes = evidence.MergeCauses(s.Causes, []evidence.CauseEntry{{Cause: d.Key, Case: name}})
 	}
 	var got []string
 	for _, e := range s.Entries(func(evidence.Hit) bool { return true }) {
@@ -144,10 +145,10 @@ func entriesOfCells(cells ...[5]string) (sizes []int) {
 	s := evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
 	for i, c := range cells {
 		subject, _, _ := strings.Cut(c[0], ":")
-		d := evidence.Difference{Cause: "divergence " + c[0], Title: "t", Line: 1, Subject: subject, Want: c[3], Got: c[4]}
+		d := verdict.Cause{Key: "divergence " + c[0], Title: "t", Line: 1, Subject: subject, Want: c[3], Got: c[4]}
 		d.Cell.Call, d.Cell.Situation = c[1], c[2]
-		s.Cases = append(s.Cases, evidence.CaseEntry{Case: fmt.Sprint(i), Differences: []evidence.Difference{d}})
-		s.Causes = append(s.Causes, evidence.CauseEntry{Cause: d.Cause, Case: fmt.Sprint(i)})
+		s.Cases = append(s.Cases, evidence.CaseEntry{Case: fmt.Sprint(i), Differences: []verdict.Cause{d}})
+		s.Causes = append(s.Causes, evidence.CauseEntry{Cause: d.Key, Case: fmt.Sprint(i)})
 	}
 	for _, e := range s.Entries(func(evidence.Hit) bool { return true }) {
 		sizes = append(sizes, len(e))

@@ -119,7 +119,7 @@ func finished(t *testing.T, opts Options) (string, *Summary) {
 			Case: "redirect/fail", Line: 3, Reason: "cluster.redirect_reply_contract_violation", Known: "", ReplayCmd: "slotdiff replay redirect/fail",
 		}}
 		sum.Cases[0].Causes = []string{sum.Causes[0].Cause}
-		sum.Cases[0].Differences = []Difference{{Cause: sum.Causes[0].Cause, Title: sum.Causes[0].Title, Line: 3}}
+		sum.Cases[0].Differences = []verdict.Cause{{Key: sum.Causes[0].Cause, Title: sum.Causes[0].Title, Line: 3}}
 	})
 	return dir, s
 }

@@ -10,15 +10,15 @@ import (
 
 func TestNextIsWhatStopsMostCases(t *testing.T) {
 	const blocker, severe = "invariant CLUSTER NODES shows the bus port N", "divergence MGET: array, not -CROSSSLOT"
-	showing := func(d Difference, unreached int) CaseEntry {
+	showing := func(d verdict.Cause, unreached int) CaseEntry {
 		return CaseEntry{
-			Profile: profile.Routing, Verdict: verdict.Fail, Causes: []string{d.Cause}, Differences: []Difference{d},
+			Profile: profile.Routing, Verdict: verdict.Fail, Causes: []string{d.Key}, Differences: []verdict.Cause{d},
 			Outcomes: outcome.Counts{Steps: outcome.Tally{outcome.AfterFailure: unreached}},
 		}
 	}
 	for intended, want := range map[bool]string{false: blocker, true: severe} {
-		last := showing(Difference{Cause: severe}, 0)
-		if got := scores([]CaseEntry{last, last, showing(Difference{Cause: blocker, Intended: intended}, 9)})[0].Next; got != want {
+		last := showing(verdict.Cause{Key: severe}, 0)
+		if got := scores([]CaseEntry{last, last, showing(verdict.Cause{Key: blocker, Intended: intended}, 9)})[0].Next; got != want {
 			t.Errorf("intended: %t: got %q, want %q", intended, got, want)
 		}
 	}

@@ -52,7 +52,7 @@ func (c *CaseEntry) forgive(p outcome.Policy) bool {
 }
 
 func (c *CaseEntry) accepts(key string) bool {
-	return slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Cause == key && d.Known && d.Ruling == "" })
+	return slices.ContainsFunc(c.Differences, func(d verdict.Cause) bool { return d.Key == key && d.Known != "" && d.Outcome == "" })
 }
 
 // Ruled is a fault that is inherited or fixed, with the cases that show it.
@@ -93,8 +93,8 @@ func isRuledFailure(c verdict.Cause) bool {
 // ruled returns the inherited and fixed faults of a case. It has more than one only if two builds have gone on after the first.
 func (c *CaseEntry) ruled() (out []Ruled) {
 	for _, d := range c.Differences {
-		if d.Ruling != "" || d.Cause == Withheld && !unproven(d) && !c.Outcomes.Has(outcome.Sighted) {
-			out = append(out, Ruled{Fixed: d.Ruling.IsFixed() || d.Ruling == "" && c.Outcomes.Has(outcome.Retried), Title: faultTitle(d)})
+		if d.Outcome != "" || d.Key == Withheld && !unproven(d) && !c.Outcomes.Has(outcome.Sighted) {
+			out = append(out, Ruled{Fixed: d.Outcome.IsFixed() || d.Outcome == "" && c.Outcomes.Has(outcome.Retried), Title: faultTitle(d)})
 		}
 	}
 	if out != nil || c.Ruling == "" {
@@ -104,7 +104,7 @@ func (c *CaseEntry) ruled() (out []Ruled) {
 	for _, d := range c.Differences {
 		if c.Ruling == outcome.FixedAnswer && d.Bug != "" {
 			title = "bug " + d.Bug
-		} else if c.Ruling != outcome.FixedAnswer && causekey.Parse(d.Cause).Kind != causekey.Divergence {
+		} else if c.Ruling != outcome.FixedAnswer && causekey.Parse(d.Key).Kind != causekey.Divergence {
 			title = faultTitle(d)
 		}
 	}
@@ -112,14 +112,14 @@ func (c *CaseEntry) ruled() (out []Ruled) {
 }
 
 // faultTitle names a fault without the side that it was seen on, and without the input before it.
-func faultTitle(d Difference) string {
-	if d.Cause == Withheld {
+func faultTitle(d verdict.Cause) string {
+	if d.Key == Withheld {
 		return outcome.Shipped
 	}
 	if strings.HasSuffix(d.Title, failure.WritesHang) {
 		return "hang: " + failure.WritesHang
 	}
-	key := causekey.Parse(d.Cause)
+	key := causekey.Parse(d.Key)
 	switch key.Kind = strings.TrimPrefix(strings.TrimPrefix(key.Kind, "oracle-"), "target-"); key.Kind {
 	case "hang":
 		key.Kind = "" // the subject says so

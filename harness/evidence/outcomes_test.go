@@ -3,6 +3,7 @@ package evidence
 import (
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 )
 
@@ -13,7 +14,7 @@ func TestFaultTitle(t *testing.T) {
 		"crash in getNodeByQuery":     "crash in getNodeByQuery",
 	} {
 		key := causekey.Key{Kind: causekey.TargetCrash, Subject: subject}
-		if got := faultTitle(Difference{Cause: key.String()}); got != want {
+		if got := faultTitle(verdict.Cause{Key: key.String()}); got != want {
 			t.Errorf("%s: title %q, want %q", key, got, want)
 		}
 	}

@@ -63,7 +63,7 @@ func scores(cases []CaseEntry) []Score {
 // canFix reports whether a cause of the case is for the target's author to fix.
 func (c *CaseEntry) canFix(key string) bool {
 	return !causekey.OfOracle(causekey.Parse(key).Kind) &&
-		!slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Cause == key && (d.Replaced || d.Intended) })
+		!slices.ContainsFunc(c.Differences, func(d verdict.Cause) bool { return d.Key == key && (d.Replaced || d.Intended) })
 }
 
 // isStoppedBy reports whether a cause has kept the rest of the case from being compared.
@@ -71,7 +71,7 @@ func (c *CaseEntry) isStoppedBy(key string) bool {
 	if !c.NotRun && c.Outcomes.Steps[outcome.AfterFailure]+c.Outcomes.Steps[outcome.AfterExcuse] == 0 {
 		return false
 	}
-	return slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Cause == key && d.Line == c.Differences[len(c.Differences)-1].Line })
+	return slices.ContainsFunc(c.Differences, func(d verdict.Cause) bool { return d.Key == key && d.Line == c.Differences[len(c.Differences)-1].Line })
 }
 
 func (s *Score) add(c *CaseEntry) {

@@ -65,18 +65,18 @@ func referenceFailures(res *verdict.Result) (lines []int) {
 }
 
 // rulingOf returns that of a difference. Only two builds rule on each by itself.
-func (c *CaseEntry) rulingOf(d Difference) outcome.Outcome {
-	if d.Ruling == "" && !c.Outcomes.Has(outcome.Different) {
+func (c *CaseEntry) rulingOf(d verdict.Cause) outcome.Outcome {
+	if d.Outcome == "" && !c.Outcomes.Has(outcome.Different) {
 		return c.Ruling
 	}
-	return d.Ruling
+	return d.Outcome
 }
 
 // unproven reports whether a difference stands for a withheld failure that is not known to have shipped.
-func unproven(d Difference) bool { return d.Cause == Withheld && d.Title == outcome.MayHaveShipped }
+func unproven(d verdict.Cause) bool { return d.Key == Withheld && d.Title == outcome.MayHaveShipped }
 
-func (c *CaseEntry) shipped(d Difference) bool {
-	return Shipped(d.Cause, c.rulingOf(d)) || slices.Contains(c.ReferenceFailures, d.Line)
+func (c *CaseEntry) shipped(d verdict.Cause) bool {
+	return Shipped(d.Key, c.rulingOf(d)) || slices.Contains(c.ReferenceFailures, d.Line)
 }
 
 // private reports whether a case has a failure to withhold. Its files and its log line are then not public either.
@@ -99,34 +99,34 @@ func (c *CaseEntry) Withhold() bool {
 	if c.Reason != "" {
 		out.Reason = contract.ReasonGeneral
 	}
-	var shown, marks []Difference
+	var shown, marks []verdict.Cause
 	for _, d := range c.Differences {
 		switch {
 		case c.shipped(d) && !unproven(d):
-			marks = append(marks, Difference{Cause: Withheld, Ruling: c.rulingOf(d)})
+			marks = append(marks, verdict.Cause{Key: Withheld, Outcome: c.rulingOf(d)})
 		case unproven(d) || slices.Contains(c.Private, d.Line):
-			marks = append(marks, Difference{Cause: Withheld, Title: outcome.MayHaveShipped})
+			marks = append(marks, verdict.Cause{Key: Withheld, Title: outcome.MayHaveShipped})
 		default:
 			shown = append(shown, d)
 		}
 	}
 	switch { // it may have failed in another run than the one that counts
 	case marks == nil && c.ReferenceFailures != nil:
-		marks = []Difference{{Cause: Withheld}}
+		marks = []verdict.Cause{{Key: Withheld}}
 	case marks == nil:
-		marks = []Difference{{Cause: Withheld, Title: outcome.MayHaveShipped}}
+		marks = []verdict.Cause{{Key: Withheld, Title: outcome.MayHaveShipped}}
 	}
 	if slices.ContainsFunc(marks, unproven) {
 		out.Cause = outcome.MayHaveShipped
 	}
-	isNew := func(d Difference) bool {
-		return d.New || !d.Known && (c.Outcomes.Has(outcome.Different) || c.FailsAsNotRun)
+	isNew := func(d verdict.Cause) bool {
+		return d.New || d.Known == "" && (c.Outcomes.Has(outcome.Different) || c.FailsAsNotRun)
 	}
 	if at := slices.IndexFunc(shown, isNew); at >= 0 {
 		out.Case, out.BuiltIn, out.ReplayCmd, out.Cause = c.Case, c.BuiltIn, c.ReplayCmd, shown[at].Title
 		out.Differences, out.Phases = shown, c.stepsOf(shown)
 		for _, key := range c.Causes {
-			if slices.ContainsFunc(shown, func(d Difference) bool { return d.Cause == key }) {
+			if slices.ContainsFunc(shown, func(d verdict.Cause) bool { return d.Key == key }) {
 				out.Causes = append(out.Causes, key)
 			}
 		}
@@ -137,11 +137,11 @@ func (c *CaseEntry) Withhold() bool {
 }
 
 // stepsOf returns the steps that show some differences, as one phase.
-func (c *CaseEntry) stepsOf(shown []Difference) []Phase {
+func (c *CaseEntry) stepsOf(shown []verdict.Cause) []Phase {
 	out := Phase{Verdict: c.Verdict}
 	for _, p := range c.Phases {
 		for _, st := range p.Bad {
-			if slices.ContainsFunc(shown, func(d Difference) bool { return d.Line == st.Line }) && (st.Oracle == nil || st.Oracle.Fault == "") {
+			if slices.ContainsFunc(shown, func(d verdict.Cause) bool { return d.Line == st.Line }) && (st.Oracle == nil || st.Oracle.Fault == "") {
 				out.Bad = append(out.Bad, st)
 			}
 		}
@@ -193,7 +193,7 @@ func (s *Summary) WithoutShipped() *Summary {
 func (s *Summary) causeFromCases(e CauseEntry) CauseEntry {
 	out := CauseEntry{Cause: e.Cause, Kind: e.Kind, Severity: e.Severity, Known: e.Known, WrittenTo: e.WrittenTo, Steps: e.Steps}
 	for _, c := range slices.Backward(s.Cases) {
-		if at := slices.IndexFunc(c.Differences, func(d Difference) bool { return d.Cause == e.Cause }); at >= 0 && slices.Contains(c.Causes, e.Cause) {
+		if at := slices.IndexFunc(c.Differences, func(d verdict.Cause) bool { return d.Key == e.Cause }); at >= 0 && slices.Contains(c.Causes, e.Cause) {
 			out.Title, out.Line = c.Differences[at].Title, c.Differences[at].Line
 			out.Case, out.Reason, out.ReplayCmd, out.Count = c.Case, c.Reason, c.ReplayCmd, out.Count+1
 		}

@@ -3,6 +3,7 @@ package evidence
 import (
 	"cmp"
 
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 )
 
@@ -29,12 +30,16 @@ func (s *Summary) Upgrade() {
 		c.ReplayCmd = CurrentCommand(c.ReplayCmd, "")
 		if c.Differences == nil {
 			for _, key := range c.Causes {
-				c.Differences = append(c.Differences, Difference{Cause: key, Known: causes[key].Known != "", New: causes[key].WrittenTo != ""})
+				d := verdict.Cause{Key: key, New: causes[key].WrittenTo != ""}
+				if causes[key].Known != "" {
+					d.Known = verdict.ReasonNotStored
+				}
+				c.Differences = append(c.Differences, d)
 			}
 		}
 		for j := range c.Differences {
-			if d := &c.Differences[j]; d.Title == "" && d.Cause != Withheld {
-				d.Title, d.Line = causes[d.Cause].Title, cmp.Or(d.Line, causes[d.Cause].Line)
+			if d := &c.Differences[j]; d.Title == "" && d.Key != Withheld {
+				d.Title, d.Line = causes[d.Key].Title, cmp.Or(d.Line, causes[d.Key].Line)
 			}
 		}
 	}

@@ -111,7 +111,7 @@ func labelCauses(res *verdict.Result, st *verdict.Step) {
 	}
 	for i := range res.Causes {
 		if v := &res.Causes[i]; v.Line == st.Line && v.Kind != causekey.Divergence {
-			v.Known, v.Outcome = string(st.Outcome), st.Outcome
+			v.Known, v.Outcome = verdict.Acceptance(st.Outcome), st.Outcome
 		}
 	}
 }

@@ -24,7 +24,7 @@ func Settle(res *verdict.Result) {
 			standing := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Verdict == v && st.Outcome == "" })
 			res.Verdict, res.Cause = v, Explain(&res.Steps[max(at, standing)])
 		case !res.NotRun && len(res.Causes) > 0:
-			res.Verdict, res.Cause = v, res.Causes[0].Known
+			res.Verdict, res.Cause = v, string(res.Causes[0].Known)
 		}
 		return
 	}

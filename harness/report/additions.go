@@ -16,7 +16,7 @@ import (
 
 func (f *finding) isAddition() bool { return f.hits != nil && f.hits[0].Added != "" }
 
-// splitAdded returns the kind and the names in [evidence.Difference].Added.
+// splitAdded returns the kind and the names in [verdict.Cause].Added.
 func splitAdded(added string) (kind string, names []string) {
 	kind, list, _ := strings.Cut(added, " ")
 	return kind, strings.Split(list, ",")
@@ -37,8 +37,8 @@ func additions(s *evidence.Summary) (byKind map[string][]string, fails bool) {
 	byKind = map[string][]string{}
 	for i := range s.Cases {
 		for _, d := range s.Cases[i].Differences {
-			if kind, names := splitAdded(d.Added); kind != "" && (!d.Known || s.Cases[i].Outcomes.Has(outcome.Added)) {
-				byKind[kind], fails = append(byKind[kind], names...), fails || !d.Known
+			if kind, names := splitAdded(d.Added); kind != "" && (d.Known == "" || s.Cases[i].Outcomes.Has(outcome.Added)) {
+				byKind[kind], fails = append(byKind[kind], names...), fails || d.Known == ""
 			}
 		}
 	}

@@ -32,12 +32,12 @@ var keyword = lazyre.New(`^[A-Z]{2,}$`)
 // member returns the name of the command that shows a difference. For wrong routing it adds the command's first option, if that follows an
 // argument, as in "SORT STORE".
 func member(h evidence.Hit) string {
-	g, _ := causekey.GroupOf(h.Cause)
-	if k := causekey.Parse(h.Cause); g.Member == "" || k.Subject == causekey.Snapshot {
+	g, _ := causekey.GroupOf(h.Key)
+	if k := causekey.Parse(h.Key); g.Member == "" || k.Subject == causekey.Snapshot {
 		return k.Subject
 	}
 	_, step := badStep(h.In, h.Line)
-	if step == nil || causekey.SeverityOf(h.Cause) != causekey.Routing {
+	if step == nil || causekey.SeverityOf(h.Key) != causekey.Routing {
 		return g.Member
 	}
 	_, sent, _ := strings.Cut(firstLine(step.Text), " ")
@@ -53,10 +53,10 @@ func member(h evidence.Hit) string {
 func (f *finding) members() (names []string) {
 	seen := map[string]bool{}
 	for _, h := range f.hits {
-		if !seen[h.Cause] && !slices.Contains(names, member(h)) {
+		if !seen[h.Key] && !slices.Contains(names, member(h)) {
 			names = append(names, member(h))
 		}
-		seen[h.Cause] = true
+		seen[h.Key] = true
 	}
 	return names
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -66,7 +67,7 @@ func TestChangeInACommandAndTheSnapshot(t *testing.T) {
 	s := &evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
 	s.Causes = []evidence.CauseEntry{{Cause: shards}, {Cause: fact}}
 	s.Cases = []evidence.CaseEntry{{
-		Differences: []evidence.Difference{{Cause: shards, Title: "more shards", Line: 2}, {Cause: fact, Title: "other members", Origin: 2}},
+		Differences: []verdict.Cause{{Key: shards, Title: "more shards", Line: 2}, {Key: fact, Title: "other members", Origin: 2}},
 		Phases: []evidence.Phase{{
 			Passed: []evidence.Brief{{Line: 1, Text: "node a", Input: "aa :0@0 myself,master - 0 0 1 connected"}},
 			Bad:    []evidence.StepEntry{{Line: 2, Text: "a CLUSTER SHARDS", Target: &evidence.AnswerEntry{Lines: []string{"two words"}}}},

@@ -70,7 +70,7 @@ func ofEntries(s *evidence.Summary, entries []evidence.Hits) (out []finding) {
 // findings lists what needs attention, the most severe first. Accepted causes are omitted.
 func findings(s *evidence.Summary) []finding {
 	out := ofEntries(s, s.Entries(func(h evidence.Hit) bool {
-		return h.Of.Rank() != evidence.KnownCause && (!h.Known || h.Of.Known != "")
+		return h.Of.Rank() != evidence.KnownCause && (h.Known == "" || h.Of.Known != "")
 	}))
 	shown := map[*evidence.CaseEntry]bool{}
 	for _, f := range out {
@@ -101,7 +101,7 @@ func standsAlone(c *evidence.CaseEntry) bool {
 		return false
 	}
 	// A difference that follows from an accepted difference is filed under that cause, but can still be new.
-	return len(c.Causes) == 0 || slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Follows && !d.Known })
+	return len(c.Causes) == 0 || slices.ContainsFunc(c.Differences, func(d verdict.Cause) bool { return d.Follows && d.Known == "" })
 }
 
 // tellApart finds the findings that would have the same title in some report, and sets their field apart to where each first shows.

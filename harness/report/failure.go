@@ -59,7 +59,7 @@ func (f *finding) stepped() string {
 	if len(f.hits) > 0 {
 		text += optional("data", visible(f.hits[0].Data))
 	}
-	if i := slices.IndexFunc(c.Differences, func(d evidence.Difference) bool { return d.Remark != "" }); i >= 0 {
+	if i := slices.IndexFunc(c.Differences, func(d verdict.Cause) bool { return d.Remark != "" }); i >= 0 {
 		text += labeled("bug", c.Differences[i].Remark)
 	}
 	text += optional("also", f.alike())
@@ -127,7 +127,7 @@ func cellLegend(step *evidence.StepEntry) string {
 // rates says how often each of two builds has shown the finding, in the case that has confirmed it. It is empty in other runs.
 func (f *finding) rates() string {
 	for _, h := range f.hits {
-		if h.Rates != "" && h.Cause == f.hits[0].Cause {
+		if h.Rates != "" && h.Key == f.hits[0].Key {
 			return h.Rates
 		}
 	}

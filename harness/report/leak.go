@@ -9,7 +9,7 @@ import (
 
 // isLeak reports whether the finding is one of the leaks at the end of a case.
 func (f *finding) isLeak() bool {
-	return f.hits != nil && f.line == 0 && strings.Contains(f.hits[0].Cause, crash.LeakKind)
+	return f.hits != nil && f.line == 0 && strings.Contains(f.hits[0].Key, crash.LeakKind)
 }
 
 // ownLeak returns step with only the stack of the leak that the finding is about. A step can have the stacks of several leaks. Any other step is
@@ -19,7 +19,7 @@ func (f *finding) ownLeak(step *evidence.StepEntry) *evidence.StepEntry {
 		return step
 	}
 	for _, r := range crash.Leaks(step.Target.Fault) {
-		if strings.HasSuffix(f.hits[0].Cause, r.Key()) {
+		if strings.HasSuffix(f.hits[0].Key, r.Key()) {
 			own := *step
 			own.Target = &evidence.AnswerEntry{Fault: r.Key() + "\n" + r.Excerpt()}
 			return &own

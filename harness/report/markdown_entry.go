@@ -147,16 +147,16 @@ func (f *finding) others() (lines []string) {
 	var alike []string
 	shown := map[string]bool{}
 	if f.hits != nil {
-		shown[causekey.Parse(f.hits[0].Cause).Swap()] = true
+		shown[causekey.Parse(f.hits[0].Key).Swap()] = true
 	}
 	for _, h := range f.hits.Others() {
-		k := causekey.Parse(h.Cause)
+		k := causekey.Parse(h.Key)
 		if k.Swap() != "" && shown[k.Swap()] && h.Subject != f.hits[0].Subject {
 			alike = append(alike, k.Command())
 			continue
 		}
 		shown[k.Swap()] = true
-		if g, _ := causekey.GroupOf(h.Cause); g.Theme == causekey.MissingCommands {
+		if g, _ := causekey.GroupOf(h.Key); g.Theme == causekey.MissingCommands {
 			missing = append(missing, code(g.Member))
 			continue
 		}
@@ -315,8 +315,8 @@ func (f *finding) changed(s *evidence.Summary, step *evidence.StepEntry) []strin
 // ownRows keeps only the finding's own rows in the diff of a step, if another finding has added or missing fields in that same step. It blanks each
 // block of differing rows that does not show this finding.
 func (f *finding) ownRows(rows []Row) []Row {
-	if f.hits == nil || f.isCell() || !slices.ContainsFunc(f.first.Differences, func(d evidence.Difference) bool {
-		return d.Line == f.line && causekey.Parse(d.Cause).OfFields() && !slices.Contains(f.causes, d.Cause)
+	if f.hits == nil || f.isCell() || !slices.ContainsFunc(f.first.Differences, func(d verdict.Cause) bool {
+		return d.Line == f.line && causekey.Parse(d.Key).OfFields() && !slices.Contains(f.causes, d.Key)
 	}) {
 		return rows
 	}

@@ -79,11 +79,11 @@ func TestGreenSummaryIsShort(t *testing.T) {
 
 func TestNoTwoEntriesHaveOneTitle(t *testing.T) {
 	s := &evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
-	d := evidence.Difference{Cause: "divergence EVAL: integer of another value", Title: "EVAL: :0, not :1", Line: 1, Subject: "EVAL", Want: ":1", Got: ":0"}
-	s.Causes = []evidence.CauseEntry{{Cause: d.Cause}}
+	d := verdict.Cause{Key: "divergence EVAL: integer of another value", Title: "EVAL: :0, not :1", Line: 1, Subject: "EVAL", Want: ":1", Got: ":0"}
+	s.Causes = []evidence.CauseEntry{{Cause: d.Key}}
 	for _, script := range []string{"x", "y"} {
 		steps := []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a EVAL " + script + " 0"}}}}
-		s.Cases = append(s.Cases, evidence.CaseEntry{Case: "a/" + script, Differences: []evidence.Difference{d}, Phases: steps})
+		s.Cases = append(s.Cases, evidence.CaseEntry{Case: "a/" + script, Differences: []verdict.Cause{d}, Phases: steps})
 	}
 	contains(t, string(must(Markdown(s))), "before `:1`** (`a/x, line 1`)", "before `:1`** (`a/y, line 1`)")
 }
@@ -119,7 +119,7 @@ func TestEntryShowsTheCellOfARow(t *testing.T) {
 	const key = "divergence DEL: integer, not -ASK"
 	cell := verdict.Cell{Call: "DEL k", Situation: "migrating+plain", Want: "-ASK", Got: ":0"}
 	got := string(must(Markdown(&evidence.Summary{Causes: []evidence.CauseEntry{{Cause: key}}, Cases: []evidence.CaseEntry{{
-		Differences: []evidence.Difference{{Cause: key, Title: "DEL", Line: 1, Cell: cell}},
+		Differences: []verdict.Cause{{Key: key, Title: "DEL", Line: 1, Cell: cell}},
 		Phases:      []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a row DEL"}}}},
 	}}})))
 	if !strings.Contains(got, "DEL k\n   (the slot is migrating)") || !strings.Contains(got, "- -ASK\n   + :0") {
@@ -146,7 +146,7 @@ func TestHeadingsNameTheRequest(t *testing.T) {
 		got := string(must(Markdown(&evidence.Summary{
 			Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity), Causes: []evidence.CauseEntry{{Cause: key}},
 			Cases: []evidence.CaseEntry{{
-				Differences: []evidence.Difference{{Cause: key, Title: "t", Line: 1, Subject: tc.subject, Want: "-ERR", Got: tc.got, Cell: tc.cell}},
+				Differences: []verdict.Cause{{Key: key, Title: "t", Line: 1, Subject: tc.subject, Want: "-ERR", Got: tc.got, Cell: tc.cell}},
 				Phases:      []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: tc.step}}}},
 			}},
 		})))
@@ -162,7 +162,7 @@ func TestNewDirectiveIsNamed(t *testing.T) {
 	got := string(must(Markdown(&evidence.Summary{
 		Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity), Causes: []evidence.CauseEntry{{Cause: key}},
 		Cases: []evidence.CaseEntry{{
-			Differences: []evidence.Difference{{Cause: key, Title: "t", Line: 1, Subject: "CONFIG GET", Want: "*0", Got: "*2", Cell: cell, Added: "directive fast"}},
+			Differences: []verdict.Cause{{Key: key, Title: "t", Line: 1, Subject: "CONFIG GET", Want: "*0", Got: "*2", Cell: cell, Added: "directive fast"}},
 			Phases:      []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a row CONFIG GET", Oracle: new(evidence.AnswerEntry)}}}},
 		}},
 	})))
@@ -183,7 +183,7 @@ func TestHeadingsNameEffectsAndNewCommands(t *testing.T) {
 		got := string(must(Markdown(&evidence.Summary{
 			Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity), Causes: []evidence.CauseEntry{{Cause: key}},
 			Cases: []evidence.CaseEntry{{
-				Differences: []evidence.Difference{{Cause: key, Title: "t", Line: 1, Subject: "DEL", Want: tc.want, Got: tc.got, Cell: verdict.Cell{Call: "DEL k"}}},
+				Differences: []verdict.Cause{{Key: key, Title: "t", Line: 1, Subject: "DEL", Want: tc.want, Got: tc.got, Cell: verdict.Cell{Call: "DEL k"}}},
 				Phases:      []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a row DEL", Oracle: new(evidence.AnswerEntry)}}}},
 			}},
 		})))

@@ -66,7 +66,7 @@ var effects = map[string]string{
 // sentence says in Markdown what one difference is, such as "The answer to `GET k`: nil, not `:1`". With change, it says "now" and "before", as
 // suits two releases.
 func sentence(h evidence.Hit, change bool) string {
-	k := causekey.Parse(h.Cause)
+	k := causekey.Parse(h.Key)
 	now, before := "", ", not "
 	if change {
 		now, before = "now ", ", before "

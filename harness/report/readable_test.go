@@ -36,8 +36,8 @@ func TestDifferentAnswersNeverReadTheSame(t *testing.T) {
 
 func TestPartIsNotCalledTheAnswer(t *testing.T) {
 	for before, want := range map[string]string{"": "The answer to `X`: now an array of 0", "*1\n  ": "In the answer to `X`: now an array of 0"} {
-		d := evidence.Difference{Subject: "X", Want: "%0", Got: "*0", Cell: verdict.Cell{Call: "X", Want: before + "%0", Got: before + "*0"}}
-		if got := sentence(evidence.Hit{Difference: d, In: new(evidence.CaseEntry)}, true); !strings.HasPrefix(got, want) {
+		d := verdict.Cause{Subject: "X", Want: "%0", Got: "*0", Cell: verdict.Cell{Call: "X", Want: before + "%0", Got: before + "*0"}}
+		if got := sentence(evidence.Hit{Cause: d, In: new(evidence.CaseEntry)}, true); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -180,7 +180,7 @@ func (t *terminal) finish(key string, e evidence.CaseEntry) {
 		t.println(caseLine(&e, reported, t.opts.Verbose))
 	case t.named < maxNamed:
 		t.named++
-		if at := slices.IndexFunc(e.Differences, func(d evidence.Difference) bool { return !d.Known }); at >= 0 {
+		if at := slices.IndexFunc(e.Differences, func(d verdict.Cause) bool { return d.Known == "" }); at >= 0 {
 			e.Cause = cmp.Or(e.Differences[at].Title, e.Cause)
 		}
 		t.println(ansi.Truncate(caseLine(&e, reported, false), t.opts.lineWidth(), "…"))

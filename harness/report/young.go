@@ -106,7 +106,7 @@ func (f *finding) plainly() string {
 		return ""
 	}
 	if h, n := f.blocks(); f.lead.blockedCases > 0 {
-		what, answer := causekey.Parse(h.Cause).Command()+" is wrong", h.Got+", not "+h.Want
+		what, answer := causekey.Parse(h.Key).Command()+" is wrong", h.Got+", not "+h.Want
 		if _, step := badStep(h.In, h.Line); h.Subject == "node" {
 			what, answer = "A node does not start", lastWords(h.Title)
 		} else if step != nil && strings.HasPrefix(h.Got, "-") {
@@ -115,7 +115,7 @@ func (f *finding) plainly() string {
 		return fmt.Sprintf("%s, which stops %s: %s", what, plural.Of(n, "case"), answer)
 	}
 	h, k := f.hits[0], causekey.Parse(f.causes[0])
-	switch first, _ := causekey.GroupOf(h.Cause); {
+	switch first, _ := causekey.GroupOf(h.Key); {
 	case first.Misrouting() != "" && slices.ContainsFunc(f.causes, func(key string) bool {
 		g, _ := causekey.GroupOf(key)
 		return g.Theme != first.Theme

@@ -20,7 +20,7 @@ func TestFirstScreenOfAYoungServer(t *testing.T) {
 			bad := evidence.StepEntry{Line: 1, Text: step, Want: strings.Split(want, "\n"), Target: &evidence.AnswerEntry{Lines: strings.Split(got, "\n")}}
 			s.Cases = append(s.Cases, evidence.CaseEntry{
 				Case: fmt.Sprint("x/", len(s.Cases)), Verdict: verdict.Fail, NotRun: notRun, Causes: []string{k.String()},
-				Differences: []evidence.Difference{{Cause: k.String(), Title: name, Line: 1, Subject: k.Subject, Want: firstLine(want), Got: firstLine(got)}},
+				Differences: []verdict.Cause{{Key: k.String(), Title: name, Line: 1, Subject: k.Subject, Want: firstLine(want), Got: firstLine(got)}},
 				Phases:      []evidence.Phase{{Bad: []evidence.StepEntry{bad}}},
 			})
 			s.Causes = evidence.MergeCauses(s.Causes, []evidence.CauseEntry{{Cause: k.String(), Kind: k.Kind, Count: 1, Line: 1}})
@@ -56,7 +56,7 @@ func TestNewEffectOfAnAcceptedDifferenceIsShown(t *testing.T) {
 		Causes: []evidence.CauseEntry{{Cause: key, Case: "x/y", Known: "not written yet"}},
 		Cases: []evidence.CaseEntry{{
 			Case: "x/y", Verdict: verdict.Fail, Cause: "line 9: the state is fail", Causes: []string{key},
-			Differences: []evidence.Difference{{Cause: key, Title: "t", Line: 2, Known: true}, {Cause: key, Title: "t", Line: 9, Follows: true}},
+			Differences: []verdict.Cause{{Key: key, Title: "t", Line: 2, Known: "listed"}, {Key: key, Title: "t", Line: 9, Follows: true}},
 		}},
 	})
 	if len(got) != 1 || got[0].title != "line 9: the state is fail" {
@@ -68,7 +68,7 @@ func TestFinalSnapshotIsShownAfterAnotherDifference(t *testing.T) {
 	bad := []evidence.StepEntry{{Line: 4, Text: "a PING", Verdict: verdict.Fail}, {Text: causekey.Snapshot, Verdict: verdict.Fail}}
 	f := finding{
 		first: &evidence.CaseEntry{Verdict: verdict.Fail, Phases: []evidence.Phase{{Bad: bad}}},
-		hits:  evidence.Hits{{Difference: evidence.Difference{Subject: causekey.Snapshot}}},
+		hits:  evidence.Hits{{Cause: verdict.Cause{Subject: causekey.Snapshot}}},
 	}
 	if _, step := f.step(); step.Text != causekey.Snapshot {
 		t.Errorf("got %+v", step)

@@ -161,57 +161,6 @@ type Result struct {
 	Sides map[Source]*Side
 }
 
-// Cause is one difference between the sides, or one fault of a server.
-type Cause struct {
-	Key   string // the same for every hit of it: "divergence GET: -MOVED, not bulk"
-	Kind  string // the first word of Key
-	Title string // a readable line about this occurrence
-	Line  int    // the step's line in the case file; 0 for the check after the last step
-	Known string // why it is accepted; empty if it is not
-	Ends  bool   // it is accepted and ends the case, whose later steps would show only its effects
-	// Bug names the known bug of a real server that the target has here, or has fixed. It may be empty. Remark says which, and
-	// what the user can do.
-	Bug, Remark string
-	// Subject is the command or verb, and Want and Got are the parts of its answers that differ. They are empty unless two answers differ.
-	Subject, Want, Got string
-	// Data names the key that differs and both of its values, if Want and Got are digests. It is empty if that is not known.
-	Data string
-	// Cell is the first cell that shows it, if the step is a row of a matrix.
-	Cell Cell
-	// Input is what was sent: the step, and for one that reads earlier replies, the steps before it.
-	Input string
-	// General is the key of the step as a whole, which names only its first difference. An entry for it accepts all causes of the step.
-	General string
-	// Exact is the key of this difference alone, if Key joins it with others of the same bug, and otherwise empty. A baseline may
-	// name the difference by either.
-	Exact string
-	// Follows is set if the difference only follows from an earlier step, whose cause Key is.
-	Follows bool
-	// Reordered is set if the answers have the same members, in an order that the command does not promise.
-	Reordered bool
-	// Origin is the line of an earlier step that differs, if two builds lose this difference without that step, or lose both without
-	// the input before it. It is zero otherwise.
-	Origin int
-	// EffectOf is the key of the cause, in any case of the run, from which a counter follows. It may be empty.
-	EffectOf string
-	// Added is set if two builds differ here only by names that the target has gained: "command MSETEX", "field a,b". AddedInput is set if
-	// the step has sent such a name, which the reference has refused.
-	Added      string
-	AddedInput bool
-	// Replaced is set for a missing feature or a topology that the server does without by design, as its topology hook shows.
-	Replaced bool
-	// Step and Value are fingerprints of the step and of the values that differ. They are empty unless two answers differ.
-	Step, Value string
-	// Parts has a fingerprint for each cell, field or value that Value stands for, so that a baseline can accept fewer of them.
-	Parts string
-	// Outcome is set if something other than a baseline excuses the difference, or if it was not confirmed.
-	Outcome outcome.Outcome
-	// Rates says how often each of two builds has shown it. It is empty unless this case has confirmed it.
-	Rates string
-	// New is set if it is accepted only because the run updates a baseline. Varies then says that Value is not the same in every run.
-	New, Varies bool
-}
-
 // Cell is one call of a row in one situation, with the lines of both answers.
 type Cell struct {
 	Call      string `json:"call"`

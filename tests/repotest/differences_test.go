@@ -72,7 +72,7 @@ func checkDifference(t *testing.T, b *bugs.Bug, r *verdict.Result) {
 	var causes []string
 	end := r.Steps[len(r.Steps)-max(1, len(b.Differs))].Line // each cause has one of the last steps
 	for _, v := range r.Causes {
-		if strings.Contains(v.Known, b.Name) && v.Line >= end {
+		if strings.Contains(string(v.Known), b.Name) && v.Line >= end {
 			causes = append(causes, v.Key)
 		}
 	}

@@ -127,7 +127,7 @@ func summarize(sum *evidence.Summary, withBaseline bool) *serverRun {
 		o.Rows[c.Contract][c.Verdict]++
 		switch {
 		case !withBaseline || !c.FailsAsNotRun && (c.Verdict == verdict.Pass || c.Verdict == verdict.Known || c.Verdict == verdict.Skip):
-		case slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Bug != "" }):
+		case slices.ContainsFunc(c.Differences, func(d verdict.Cause) bool { return d.Bug != "" }):
 			o.KnownBugs++
 		default:
 			o.Unaccepted = append(o.Unaccepted, c.Case)

@@ -13,7 +13,7 @@ func TestSummarize(t *testing.T) {
 	o := summarize(&evidence.Summary{Target: &oracle.Identity{Product: "valkey", Version: "9.1.2"}, Cases: []evidence.CaseEntry{
 		{Case: "a", Contract: "B01", Verdict: verdict.Pass},
 		{Case: "b", Contract: "B01", Verdict: verdict.Known},
-		{Case: "c", Contract: "B01", Verdict: verdict.Fail, Differences: []evidence.Difference{{Bug: "no-second-vote"}}},
+		{Case: "c", Contract: "B01", Verdict: verdict.Fail, Differences: []verdict.Cause{{Bug: "no-second-vote"}}},
 		{Case: "d", Contract: "B01", Verdict: verdict.Fail},
 		{Case: "e", Contract: "B02", Verdict: verdict.Skip, FailsAsNotRun: true},
 		{Case: "f", Contract: "B02", Verdict: verdict.Skip},

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
@@ -14,7 +15,7 @@ import (
 func ran(line int, cause string) evidence.CaseEntry {
 	c := evidence.CaseEntry{Case: "c", LastLine: line}
 	if cause != "" {
-		c.Causes, c.Differences = []string{cause}, []evidence.Difference{{Cause: cause, Line: line}}
+		c.Causes, c.Differences = []string{cause}, []verdict.Cause{{Key: cause, Line: line}}
 	}
 	return c
 }

@@ -52,12 +52,12 @@ func resultOf(c *evidence.CaseEntry) result {
 		r.Reached = atEnd
 	}
 	for _, d := range c.Differences {
-		own := difference{Cause: d.Cause, Title: cmp.Or(d.Title, d.Cause), Place: cmp.Or(d.Line, atEnd)}
-		kind := causekey.Parse(d.Cause).Kind
+		own := difference{Cause: d.Key, Title: cmp.Or(d.Title, d.Key), Place: cmp.Or(d.Line, atEnd)}
+		kind := causekey.Parse(d.Key).Kind
 		if kind == causekey.Lacks {
-			own.Title, own.Place, r.Failed = d.Cause, atStart, false
+			own.Title, own.Place, r.Failed = d.Key, atStart, false
 		}
-		if slices.Contains(c.Causes, d.Cause) && !causekey.OfOracle(kind) && !d.Reordered && d.Subject != causekey.AlwaysBroken && !r.has(own) {
+		if slices.Contains(c.Causes, d.Key) && !causekey.OfOracle(kind) && !d.Reordered && d.Subject != causekey.AlwaysBroken && !r.has(own) {
 			r.Differences, r.Reached = append(r.Differences, own), max(r.Reached, own.Place)
 		}
 	}

@@ -107,7 +107,7 @@ func causeOf(stored, failed *tracker.Bug, accepted *baseline.Baseline) verdict.C
 	}
 	c := verdict.Cause{Key: cause.Stable(key), Kind: causekey.Parse(key).Kind, Title: failed.Title, Line: 1}
 	if accepted != nil && !causekey.Fatal(c.Kind) {
-		c.Known = accepted.AcceptFinding(c)
+		c.Known = verdict.Acceptance(accepted.AcceptFinding(c))
 	}
 	return c
 }

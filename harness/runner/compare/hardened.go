@@ -22,7 +22,7 @@ func (j *Judge) acceptDefended(step *verdict.Step, causes []verdict.Cause) {
 	}
 	for i := range causes {
 		if causes[i].Known == "" {
-			causes[i].Known, causes[i].Outcome = why, outcome.Defended
+			causes[i].Known, causes[i].Outcome = verdict.Acceptance(why), outcome.Defended
 		}
 	}
 }

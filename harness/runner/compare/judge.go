@@ -42,7 +42,7 @@ func (j *Judge) Check(step *verdict.Step) {
 			j.res.Unreached = j.lacks(step)
 		}
 		if step.Verdict == verdict.Known {
-			j.res.Cause = j.res.Causes[0].Known // all causes so far are accepted
+			j.res.Cause = string(j.res.Causes[0].Known) // all causes so far are accepted
 		}
 	}
 }
@@ -78,7 +78,7 @@ func (j *Judge) accept(step *verdict.Step) {
 	}
 	step.Verdict, j.over = verdict.Known, false
 	if i := slices.IndexFunc(causes, func(c verdict.Cause) bool { return c.Ends }); i >= 0 {
-		j.end(step, causes[i].Known)
+		j.end(step, string(causes[i].Known))
 	}
 }
 
