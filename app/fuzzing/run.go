@@ -1,5 +1,5 @@
-// Package fuzzing runs a campaign in the same five phases as package running does a run. Package campaign schedules the episodes, and the
-// judge rules on their findings.
+// Package fuzzing runs a campaign in five phases: select, open, execute, save and announce. Package campaign schedules the episodes, and the judge
+// rules on their findings while they run.
 //
 // Invariant: a server's failure is judged even if it keeps the engine from being made.
 package fuzzing
@@ -41,10 +41,10 @@ func Run(ctx context.Context, o Options, f Fuzzer) (sum *campaign.Summary, err e
 	}
 	defer func() { err = errors.Join(err, r.close()) }()
 
-	if sum, err = execute(ctx, r, f); sum == nil { // the episodes, and the judge's rulings on their findings
+	if sum, err = execute(ctx, r, f); sum == nil { // the episodes, the rulings, and the summary with its exit code
 		return nil, err
 	}
-	return sum, errors.Join(err, rule(r, sum), publish(r, sum))
+	return sum, errors.Join(err, save(r, sum), announce(r, sum))
 }
 
 // ExitError returns the error that carries the exit code of a campaign, or nil. Both arguments may be nil.
@@ -96,9 +96,9 @@ func (c selected) recordFailure(engine string, err error) error {
 	return errors.Join(err, campaign.RecordFailure(c.Output.Dir, engine, c.shard, err))
 }
 
-// rule is the fourth phase. It stores the judge's rulings for later campaigns: new differences in the baseline (--update-baseline) or in fixtures/versions
-// (--learn), and unclear findings in the collection of bugs. The summary already has its exit code.
-func rule(r *opened, sum *campaign.Summary) error {
+// save is the fourth phase. It stores the judge's rulings for later campaigns: new differences in the baseline (--update-baseline) or in fixtures/versions
+// (--learn), and unclear findings in the collection of bugs.
+func save(r *opened, sum *campaign.Summary) error {
 	var unsaved error
 	if r.setup != nil { // each fuzzer of a combined campaign has already saved its differences
 		unsaved = r.saveDifferences(sum)
@@ -123,9 +123,9 @@ func (r *opened) saveDifferences(sum *campaign.Summary) error {
 	return err
 }
 
-// publish is the fifth phase, after the summary has been printed. It writes the job summary, and marks the campaign's bugs as reported. The bugs of an
+// announce is the fifth phase. It writes the job summary, and marks the campaign's bugs as reported. The bugs of an
 // interrupted campaign stay new, because it may be that nobody reads its summary.
-func publish(r *opened, sum *campaign.Summary) error {
+func announce(r *opened, sum *campaign.Summary) error {
 	if !r.concludes() {
 		return nil
 	}

@@ -54,7 +54,7 @@ func RunInTurns(ctx context.Context, o Options, t Turns) (err error) {
 	if sum == nil {
 		return c.recordFailure(campaign.Combined, err)
 	}
-	return ExitError(sum, errors.Join(err, rule(r, sum), publish(r, sum)))
+	return ExitError(sum, errors.Join(err, save(r, sum), announce(r, sum)))
 }
 
 // executeInTurns runs the chosen fuzzers one after another, once the servers are open. setUp is how long the servers took to open.
