@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	failures "github.com/slotdiff/slotdiff/harness/verdict/failure"
@@ -39,12 +40,9 @@ type difference struct {
 	whole [2]string
 	// text is the description for the user.
 	text string
-	// log and report describe the failure of a server, as in a [triage.Candidate].
-	log, report string
-	// exit names a crash as [crashName] does.
-	exit string
-	// failed is empty unless a server has crashed, hung or broken an invariant.
-	failed failures.Signature
+	// failed is zero unless a server has crashed, hung or broken an invariant. log is that server's.
+	failed record.Violation
+	log    string
 	// overdue is set if the target is alive, and has not answered a query in time.
 	overdue bool
 	// ofOracle is how the oracle has failed in the same run as the target, if it has.
@@ -56,7 +54,7 @@ type difference struct {
 func (d difference) none() bool { return d.text == "" }
 
 // onBoth reports whether both sides have failed in the same way.
-func (d difference) onBoth() bool { return d.failed != "" && d.ofOracle == d.failed }
+func (d difference) onBoth() bool { return d.ofOracle != "" && d.ofOracle == d.failed.Signature() }
 
 // ofBoth returns the failure to report, given those of the oracle and of the target in one run. Either may be nil. The target's takes precedence,
 // so that the oracle's hides nothing. A busy machine can make both sides hang, so that is left to triage.
@@ -69,7 +67,7 @@ func ofBoth(f [2]*failure) *failure {
 		oracle.bothHang = true
 		return oracle
 	}
-	target.ofOracle = oracle.failed
+	target.ofOracle = oracle.failed.Signature()
 	return target
 }
 
@@ -77,7 +75,7 @@ func ofBoth(f [2]*failure) *failure {
 func (ln *lane) ofBoth(failed [2]*failure) *failure {
 	if f := failed[0]; f != nil {
 		ln.oracleFailed = true
-		if f.failed.OfMemory() {
+		if f.failed.Signature().OfMemory() {
 			ln.corrupts.Store(true)
 		}
 	}
@@ -87,15 +85,18 @@ func (ln *lane) ofBoth(failed [2]*failure) *failure {
 // broke describes an invariant that a side has broken. sep joins the side's name to the message.
 func (s *side) broke(sep, message string) difference {
 	first, _, _ := strings.Cut(message, "\n") // the rest is a file
-	return difference{text: s.name + sep + message, failed: failures.Invariant(first)}
+	return difference{text: s.name + sep + message, failed: record.Broke(first)}
 }
 
 // inheritedKey is the key of an inherited failure: its text without its side and its values.
 func (f *failure) inheritedKey() string {
+	if f.failed.Check == record.Crash {
+		return f.failed.Cause
+	}
 	first, _, _ := strings.Cut(f.text, "\n")
 	_, text, _ := strings.Cut(first, " ")
 	text, _, _ = strings.Cut(safetext.Fold(text), ` "`) // Fold leaves only an unclosed quotation
-	return cmp.Or(f.exit, text)
+	return text
 }
 
 // signature is equal for most hits of one bug. It consists of the kind, the text without values, and the fields that differ.
@@ -146,13 +147,13 @@ func sameFailure(a, b *failure) bool {
 	if !sameSymptom(a, b) {
 		return false
 	}
-	return a.failed != "" || sameSubject(a, b) // equal signatures are enough
+	return a.failed.Check != "" || sameSubject(a, b) // equal signatures are enough
 }
 
 // sameSymptom reports whether the same sides have failed in the same way, or differ in the same part of most packets.
 func sameSymptom(a, b *failure) bool {
 	sameSides := a.kind == b.kind && a.onBoth() == b.onBoth()
-	return sameSides && a.failed == b.failed && a.persistent.String() == b.persistent.String()
+	return sameSides && a.failed.Signature() == b.failed.Signature() && a.persistent.String() == b.persistent.String()
 }
 
 // sameSubject reports whether two differences are about the same thing, whatever their values.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
@@ -16,8 +16,6 @@ import (
 
 // health returns a crash or hang of either side, or nil.
 func (ln *lane) health(op int, note string) *failure {
-	crashed := [2]cause.Kind{causekey.OracleCrash, causekey.TargetCrash}
-	hang := [2]cause.Kind{causekey.OracleHang, causekey.TargetHang}
 	var errs [2]error
 	var wg sync.WaitGroup
 	for i, s := range ln.sides {
@@ -34,13 +32,12 @@ func (ln *lane) health(op int, note string) *failure {
 		if err == nil {
 			continue
 		}
-		f := &failure{hang[i], difference{text: fmt.Sprintf("%s: hang: %s", s.name, note), failed: failures.Hang}, op}
+		d := difference{text: fmt.Sprintf("%s: hang: %s", s.name, note), failed: hang, log: s.node.Log()}
 		if errors.Is(err, client.ErrEnded) {
 			end := s.node.Err()
-			text := fmt.Sprintf("%s: crash: %v", s.name, cmp.Or(end, errors.New(note)))
-			f = &failure{crashed[i], difference{text: text, exit: crashName(end), failed: failures.Exit(end)}, op}
+			d.text, d.failed = fmt.Sprintf("%s: crash: %v", s.name, cmp.Or(end, errors.New(note))), record.Exited(end)
 		}
-		f.log, failed[i] = s.node.Log(), f
+		failed[i] = &failure{d.failed.Check.Kind(i == 0), d, op}
 		s.stop()
 	}
 	if f := failed[1]; failed[0] == nil && f != nil && f.kind == causekey.TargetHang { // no driver sees a hang, and this run may be a reduction's
@@ -52,14 +49,13 @@ func (ln *lane) health(op int, note string) *failure {
 // corruption returns a sanitizer's report or a broken invariant of either side, or nil.
 func (ln *lane) corruption(op int) *failure {
 	var failed [2]*failure
-	for i, kind := range []cause.Kind{causekey.OracleCorrupt, cause.Invariant} {
-		s := ln.sides[i]
+	for i, s := range ln.sides {
 		if report := crash.Survived(s.node); report != nil {
-			d := difference{text: s.name + ": logged " + report.Key(), report: report.Key(), log: s.node.Log(), failed: failures.Logged(report.Identity())}
+			d := difference{text: s.name + ": logged " + report.Key(), failed: record.Survived(report), log: s.node.Log()}
 			s.stop() // a process reports each place once
-			failed[i] = &failure{kind, d, op}
+			failed[i] = &failure{record.Logged.Kind(i == 0), d, op}
 		} else if s.broken != nil {
-			failed[i] = &failure{kind, s.broke(": ", s.fold(s.broken.Error())), op}
+			failed[i] = &failure{record.Invariant.Kind(i == 0), s.broke(": ", s.fold(s.broken.Error())), op}
 		}
 	}
 	return ln.ofBoth(failed)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
-	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/runner/execute"
@@ -333,10 +333,10 @@ func (ln *lane) explain(op int, note string, err error) (*failure, error) {
 	}
 	if garbled, ok := errors.AsType[*unreadable](err); ok {
 		var failed [2]*failure
-		for i, kind := range []cause.Kind{causekey.OracleCorrupt, cause.Invariant} {
-			if s := ln.sides[i]; i == 0 || garbled.both {
+		for i, s := range ln.sides {
+			if i == 0 || garbled.both {
 				s.stop() // its connection is out of step
-				failed[i] = &failure{kind, s.broke(": ", "a reply about its state is not RESP"), op}
+				failed[i] = &failure{record.Invariant.Kind(i == 0), s.broke(": ", "a reply about its state is not RESP"), op}
 			}
 		}
 		return ln.ofBoth(failed), nil

@@ -109,7 +109,7 @@ func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 		failedAlone := f != nil && failed[other] == nil
 		if failedAlone && confs[other] != nil && len(ln.hidden) == 0 {
 			d, err := ln.sides[other].startsFrom(ctx, confs[i], ln.sides[i].ID)
-			if err == nil && d.failed == f.failed {
+			if err == nil && d.failed.Signature() == f.failed.Signature() {
 				failed[other] = &failure{kinds[other], d, op}
 			}
 		}

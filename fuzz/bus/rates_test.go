@@ -37,7 +37,7 @@ func TestErrorRatesOfPackets(t *testing.T) {
 		}
 		e.references, e.reducers.pools = pool(s.Reference), map[cause.Kind]chan *solo{causekey.TargetCrash: pool(s.Target)}
 		out, err := unopenedSolo(s.Target, &e.gaps, nil).run(ctx, input)
-		if err != nil || out.kind != causekey.TargetCrash {
+		if err != nil || out.kind() != causekey.TargetCrash {
 			t.Fatalf("%+v, %v", out, err)
 		}
 		ended, end := context.WithCancel(campaign.WithOvertime(ctx))

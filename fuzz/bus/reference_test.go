@@ -81,7 +81,7 @@ func TestCrashDuringAReductionHasItsInput(t *testing.T) {
 	out, err := e.solos[0].run(t.Context(), soloInput{steps: []busgen.Step{
 		{Do: busgen.DoSend, Link: ping.Link, Frame: ping.Frame}, {Do: busgen.DoSend, Link: ping.Link, Frame: fatal.Frame},
 	}})
-	if err != nil || out.kind != causekey.TargetCrash {
+	if err != nil || out.kind() != causekey.TargetCrash {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	var found []triage.Candidate

@@ -99,7 +99,7 @@ func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
 // announce shows the first crash or hang with a signature, before it is reduced.
 func (e *Engine) announce(b *batch, out *outcome) {
 	if out.fatal() && e.steer.announces(out) {
-		b.Notify(string(out.kind) + " " + out.name)
+		b.Notify(string(out.kind()) + " " + out.name())
 	}
 }
 
@@ -107,13 +107,13 @@ func (e *Engine) announce(b *batch, out *outcome) {
 func (e *Engine) examine(ctx context.Context, b *batch, out *outcome) *triage.Candidate {
 	r := &reduction{engine: e, original: out}
 	defer r.release()
-	stream := triage.Stream{Input: soloStream{e, out}, Place: out.name, Reference: e.referenceKind()}
+	stream := triage.Stream{Input: soloStream{e, out}, Place: out.name(), Reference: e.referenceKind()}
 	if e.references == nil {
 		stream.Reference = refkind.None
 	}
 	var reduced bool
 	out.asked, reduced = stream.ExamineFailure(campaign.Overtime(ctx), register.Of(e.env.Oracle, e.env.Target), triage.StreamFailure{
-		Kind: out.kind, Signature: out.signature, Compared: out.compared != nil, OnBoth: out.onBoth,
+		Kind: out.kind(), Signature: out.Signature(), Compared: out.compared != nil, OnBoth: out.onBoth,
 		Repeated: e.steer.repeated(e.gaps.Dialect, out) != nil,
 		Shrink:   func() (subject.Repeatable, failures.Signature) { return r.run(ctx) },
 		Announce: func() { e.announce(b, out) },
@@ -138,7 +138,7 @@ func (e *Engine) examine(ctx context.Context, b *batch, out *outcome) *triage.Ca
 // inheritedCandidate returns a failure that the reference has too, unreduced. Later episodes leave its trigger out. If the trigger is not
 // the last step, it is located on the reference, where other failures along the way need not be reported.
 func (e *Engine) inheritedCandidate(ctx context.Context, out *outcome) *triage.Candidate {
-	if out.compared != nil && out.signature.OfMemory() { // the oracle may have failed only in the replay
+	if out.compared != nil && out.Signature().OfMemory() { // the oracle may have failed only in the replay
 		e.corrupts.Store(true)
 	}
 	cannotReplay := e.references == nil || ctx.Err() != nil
@@ -157,7 +157,7 @@ func (e *Engine) inheritedCandidate(ctx context.Context, out *outcome) *triage.C
 		c = e.candidateOf(ctx, out, out.seed)
 	}
 	c.Asked = out.asked
-	c.Key, _, _ = strings.Cut(out.name, ` "`)
+	c.Key, _, _ = strings.Cut(out.name(), ` "`)
 	return c
 }
 
@@ -173,7 +173,7 @@ type reduction struct {
 // run implements [triage.StreamFailure].Shrink.
 func (r *reduction) run(ctx context.Context) (subject.Repeatable, failures.Signature) {
 	e, out := r.engine, r.original
-	if pool := e.reducers.pools[out.kind]; pool != nil && e.steer.repeated(e.gaps.Dialect, out) == nil {
+	if pool := e.reducers.pools[out.kind()]; pool != nil && e.steer.repeated(e.gaps.Dialect, out) == nil {
 		r.lane = <-pool
 	}
 	r.earlier = e.steer.repeated(e.gaps.Dialect, out) // it may have been learned during the wait
@@ -184,12 +184,12 @@ func (r *reduction) run(ctx context.Context) (subject.Repeatable, failures.Signa
 	if r.small = r.lane.shrink(ctx, out, false); r.small == out {
 		return nil, ""
 	}
-	return soloStream{e, r.small}, r.small.signature
+	return soloStream{e, r.small}, r.small.Signature()
 }
 
 func (r *reduction) release() {
 	if r.lane != nil {
-		r.engine.reducers.pools[r.original.kind] <- r.lane
+		r.engine.reducers.pools[r.original.kind()] <- r.lane
 	}
 }
 
@@ -211,7 +211,7 @@ func (e *Engine) candidateOf(ctx context.Context, out *outcome, seed uint64) *tr
 		note += "; " + h.Rule + " " + h.Circumstances
 	}
 	c := &triage.Candidate{
-		Case: soloCase(out, seed, &e.gaps), Kind: out.kind, Note: "target: " + out.name + note, Small: true, Log: out.log, Report: out.report,
+		Case: soloCase(out, seed, &e.gaps), Kind: out.kind(), Note: "target: " + out.name() + note, Small: true, Log: out.log, Report: out.Report(),
 	}
 	if len(out.steps) > attributable {
 		return c

@@ -1,7 +1,6 @@
 package bus
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -28,13 +27,12 @@ func upTo(e *busgen.Episode, f *failure) *busgen.Episode {
 	return e.With(slices.Clone(e.Ops[:min(len(e.Ops), f.op+1)]), e.Met)
 }
 
-// outcome converts a failure to the outcome of a solo run. For a crash or hang of the target, it includes the steps that lead to it.
+// outcome converts a crash or a hang of the target to the outcome of a solo run. It is empty for any other failure.
 func (f *failure) outcome(e *busgen.Episode) *outcome {
-	out := &outcome{kind: f.kind, signature: f.failed, name: cmp.Or(f.exit, noAnswer), log: f.log, seed: e.Seed}
-	if out.fatal() {
-		out.soloInput = soloInput{met: e.Met, steps: upTo(e, f).Script().Steps}
+	if f.kind != causekey.TargetCrash && f.kind != causekey.TargetHang {
+		return &outcome{}
 	}
-	return out
+	return &outcome{soloInput: soloInput{met: e.Met, steps: upTo(e, f).Script().Steps}, Violation: f.failed, log: f.log, seed: e.Seed}
 }
 
 // shrink removes the ops that a failure does not need. It runs on the same lane, where an episode costs only a tick. It returns the
@@ -58,7 +56,7 @@ func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (_ *b
 			return false
 		}
 		got, err := ln.run(ctx, c, false)
-		if got != nil && got.kind == causekey.TargetCrash && got.failed != f.failed {
+		if got != nil && got.kind == causekey.TargetCrash && got.failed.Signature() != f.failed.Signature() {
 			strays = append(strays, got.outcome(c))
 		}
 		if err != nil || got == nil || !sameFailure(got, f) {
@@ -105,7 +103,7 @@ func (e *Engine) comparedCandidate(ctx context.Context, ln *lane, ep *busgen.Epi
 		small, last, strays = ln.shrink(ctx, small, f)
 	}
 	c = &triage.Candidate{
-		Case: caseOf(small, last, ln.hidden, ln.gaps), Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.report,
+		Case: caseOf(small, last, ln.hidden, ln.gaps), Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.failed.Report(),
 		Late: last.overdue, Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
 	}
 	c.Case.Header.Omit = ln.omit.String()

@@ -1,7 +1,6 @@
 package bus
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,14 +11,12 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/peer/guard"
-	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
-	failures "github.com/slotdiff/slotdiff/harness/verdict/failure"
-	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -61,12 +58,9 @@ type outcome struct {
 	soloInput
 	packets, windows uint64
 	reached          busgen.Coverage
-	// kind and signature are empty if nothing failed. name is what the finding is called.
-	kind      cause.Kind
-	signature failures.Signature
-	name      string
-	// log and report describe the failure, as in a [triage.Candidate].
-	log, report string
+	// These are zero if nothing failed. log is the server's.
+	record.Violation
+	log string
 	// unanswered is set if the node never dialed the actors that it was to meet.
 	unanswered bool
 	// reduced is set if the failure has reproduced while steps were removed.
@@ -117,7 +111,7 @@ func (ln *solo) run(ctx context.Context, t soloInput) (*outcome, error) {
 	}
 	node := s.node
 	defer func() {
-		if out.kind != "" {
+		if out.Check != "" {
 			out.log = node.Log()
 		}
 	}()
@@ -152,7 +146,7 @@ func (ln *solo) run(ctx context.Context, t soloInput) (*outcome, error) {
 			alive, unsynced = ln.alive(ctx, out), 0
 		}
 	}
-	if out.kind == "" && ctx.Err() == nil {
+	if out.Check == "" && ctx.Err() == nil {
 		ln.finish(ctx, out, t.end)
 	}
 	return out, ctx.Err()
@@ -359,23 +353,15 @@ func (ln *solo) alive(ctx context.Context, out *outcome) bool {
 	switch exit, _ := errors.AsType[*oracle.ExitError](s.node.Err()); {
 	case ctx.Err() != nil && (exit == nil || exit.Cause == ""): // the end of ctx kills the server, which leaves no report
 	case client.Ended(s.node) != nil:
-		out.kind, out.signature, out.name = causekey.TargetCrash, failures.Exit(s.node.Err()), crashName(s.node.Err())
+		out.Violation = record.Exited(s.node.Err())
 	default:
-		out.kind, out.signature, out.name = causekey.TargetHang, failures.Hang, noAnswer
+		out.Violation = hang
 	}
 	return false
 }
 
-// noAnswer is the name of a hang.
-const noAnswer = "no answer to PING"
-
-// crashName names a crash by its report, or else by how the server ended.
-func crashName(end error) string {
-	if exit, ok := errors.AsType[*oracle.ExitError](end); ok {
-		return cmp.Or(exit.Cause, exit.Status)
-	}
-	return "the server ended"
-}
+// hang is the failure of a server that is alive and does not answer.
+var hang = record.Violation{Check: record.Hang, Cause: "no answer to PING"}
 
 // finish lets the node read every link to its end and run its cron. With end it then checks the node's state and restarts it.
 func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
@@ -389,7 +375,7 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 		return
 	}
 	if report := crash.Survived(s.node); report != nil {
-		out.logged(report)
+		out.Violation = record.Survived(report)
 		return
 	}
 	if out.end = end; !end {
@@ -397,7 +383,7 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 	}
 	_, _, err := s.client.Check(s.gaps.Missing)
 	if broken, ok := errors.AsType[*client.Broken](err); ok && !broken.Announced {
-		out.broke(broken.What)
+		out.Violation = record.Broke(broken.What)
 		return
 	}
 	if s.gaps.savesConf() {
@@ -409,23 +395,22 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 	if sanitized, ok := s.node.(crash.Sanitized); ok && s.driver.Identity().FindsLeaks {
 		sanitized.Exit()
 		if leaks := crash.Leaks(s.node.Log()); len(leaks) > 0 {
-			out.logged(leaks[0])
+			out.Violation = record.Survived(leaks[0])
 		}
 	}
 	err = s.node.Restart(ctx)
 	if se, ok := errors.AsType[*oracle.StartError](err); ok && se.OfServer() && ctx.Err() == nil {
-		out.broke("it does not restart from its own state: " + refusal(err))
+		out.Violation = record.Broke("it does not restart from its own state: " + refusal(err))
 	}
 }
 
-// logged records a report from a server that has not crashed.
-func (out *outcome) logged(r *crash.Report) {
-	out.report = r.Key()
-	out.kind, out.signature, out.name = cause.Invariant, failures.Logged(r.Identity()), "logged "+out.report
-}
+// kind is that of the finding, for an outcome that is a failure.
+func (out *outcome) kind() cause.Kind { return out.Check.Kind(false) }
 
-// broke notes a broken invariant.
-func (out *outcome) broke(message string) {
-	out.report = ""
-	out.kind, out.signature, out.name = cause.Invariant, failures.Invariant(message), safetext.Fold(message)
+// name is what the finding is called.
+func (out *outcome) name() string {
+	if out.Check == record.Logged {
+		return "logged " + out.Cause
+	}
+	return out.Cause
 }

@@ -7,9 +7,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
 	"github.com/slotdiff/slotdiff/harness/peer/guard"
-	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -26,7 +26,7 @@ func (ln *solo) episode(ctx context.Context, e *busgen.Episode, tainting map[str
 	out, err := ln.run(ctx, t)
 	r.Packets, r.Windows = out.packets, out.windows
 	out.reached.Into(r.tokens)
-	if out.kind != "" {
+	if out.Check != "" {
 		r.Restarts, r.failure, out.seed = 1, out, e.Seed
 	} else if err != nil {
 		r.err = fmt.Errorf("seed %d: %w", e.Seed, err)
@@ -34,9 +34,7 @@ func (ln *solo) episode(ctx context.Context, e *busgen.Episode, tainting map[str
 	return r
 }
 
-func (out *outcome) fatal() bool {
-	return out.kind == causekey.TargetCrash || out.kind == causekey.TargetHang
-}
+func (out *outcome) fatal() bool { return out.Check == record.Crash || out.Check == record.Hang }
 
 // suspects returns the steps that may have triggered a failure: for a crash or a hang, the last segment and some before it.
 func (out *outcome) suspects() []busgen.Step {
@@ -100,11 +98,11 @@ const maxGuesses = 12
 func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *outcome {
 	ctx, cancel := context.WithDeadline(ctx, campaign.ShrinkUntil(ctx, shrinkTime))
 	defer cancel()
-	ln.quickHangCheck = out.kind == causekey.TargetHang
+	ln.quickHangCheck = out.Check == record.Hang
 	defer func() { ln.quickHangCheck = false }()
 	best := out
 	defer func() {
-		out.strays = slices.DeleteFunc(out.strays, func(o *outcome) bool { return triggerOnly || o.signature == best.signature })
+		out.strays = slices.DeleteFunc(out.strays, func(o *outcome) bool { return triggerOnly || o.Signature() == best.Signature() })
 	}()
 	try := func(t soloInput) bool {
 		if ctx.Err() != nil {
@@ -115,8 +113,8 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 		smaller := len(got.steps) < len(best.steps) || len(got.met) < len(best.met) // send adds a dropped dial back
 		// The place of a crash varies after a hazard, which may have corrupted memory.
 		got.reduced = true
-		same := got.kind == out.kind && (got.signature == out.signature || got.lastHazards() != nil)
-		if got.signature != out.signature && (got.kind == causekey.TargetCrash || got.report != "") {
+		same := got.kind() == out.kind() && (got.Signature() == out.Signature() || got.lastHazards() != nil)
+		if got.Signature() != out.Signature() && (got.Check == record.Crash || got.Report() != "") {
 			stray := *got
 			stray.seed, stray.reduced = out.seed, false
 			out.strays = append(out.strays, &stray)

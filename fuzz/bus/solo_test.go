@@ -266,7 +266,7 @@ func TestSweepReachesEveryRule(t *testing.T) {
 			t.Errorf("%s was not reached", token)
 		}
 	}
-	if len(failures) != 1 || failures[0].kind != causekey.TargetCrash {
+	if len(failures) != 1 || failures[0].kind() != causekey.TargetCrash {
 		t.Errorf("%d failures, want one crash", len(failures))
 	}
 }

@@ -18,7 +18,7 @@ import (
 type steering struct {
 	mu      sync.Mutex
 	current busgen.Detour
-	// failures are by kind and signature.
+	// failures are by signature.
 	failures map[string]*knownFailure
 	// blamed counts the traits of the ops that failed, and survived those of the ops before them.
 	blamed, survived map[busgen.Trait]int
@@ -76,7 +76,7 @@ func (s *steering) avoid(rules ...string) {
 
 // failure returns what is known of an outcome's signature. s.mu is held.
 func (s *steering) failure(out *outcome) *knownFailure {
-	key := string(out.kind) + " " + string(out.signature)
+	key := string(out.Signature())
 	if s.failures == nil {
 		s.failures, s.blamed, s.survived = map[string]*knownFailure{}, map[busgen.Trait]int{}, map[busgen.Trait]int{}
 	}

@@ -30,7 +30,7 @@ func (s soloStream) Run(ctx context.Context, r subject.Request) (target, referen
 		reference = s.runOn(ctx, s.engine.references)
 	}
 	if r.Target {
-		target = s.runOn(ctx, s.engine.reducers.pools[s.out.kind])
+		target = s.runOn(ctx, s.engine.reducers.pools[s.out.kind()])
 	}
 	return target, reference, nil
 }
@@ -41,7 +41,7 @@ func (s soloStream) runOn(ctx context.Context, pool chan *solo) subject.Run {
 		defer func() { pool <- ln }()
 		ln.silent = s.out.unanswered
 		got, _ := ln.run(ctx, s.out.soloInput) // a server that could not be run has not failed
-		return subject.Failed(got.signature)
+		return subject.Failed(got.Signature())
 	case <-ctx.Done():
 		return subject.Run{}
 	}

@@ -17,7 +17,7 @@ func (e *Engine) sweep(ctx context.Context) (r result, failures []*outcome) {
 		r.Packets += out.packets
 		r.Windows += out.windows
 		out.reached.Into(r.tokens)
-		if out.kind == "" {
+		if out.Check == "" {
 			if ctx.Err() == nil {
 				r.err = err
 			}

@@ -211,7 +211,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		} else if bug := e.knownBug(v); bug != "" {
 			stats.Remarks = append(stats.Remarks, "the reference showed its bug "+bug)
 		} else {
-			stats.Remarks = append(stats.Remarks, "the reference itself failed "+v.Key())
+			stats.Remarks = append(stats.Remarks, "the reference itself failed "+v.Name())
 		}
 	}
 	for _, key := range e.waivers.Keys() {
@@ -341,8 +341,8 @@ func (e *Engine) runSide(ctx context.Context, s *sim.Schedule, side live.Side, o
 		build = e.register.Reference
 	}
 	for _, v := range run.Violations {
-		if v.Crash == "" || side.Old == side.New { // in an upgrade, only the drivers know which build has crashed
-			register.At(ctx, v.Steps)
+		if v.Identity == "" || side.Old == side.New { // in an upgrade, only the drivers know which build has crashed
+			register.At(ctx, v.Step)
 			build.Add(ctx, v.Signature(), v.Detail)
 		}
 	}

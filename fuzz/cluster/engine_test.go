@@ -48,7 +48,7 @@ func fakeEngine(oracleFrom int) *Engine {
 		}
 		if strings.Contains(string(marshal(s)), "upgrade host=n3") {
 			v := record.Violated(record.Integrity, "broken", "<b>").When(1500 * time.Millisecond)
-			v.Steps = len(s.Events)
+			v.Step = len(s.Events)
 			run.Violations = append(run.Violations, v)
 		}
 		return run, nil

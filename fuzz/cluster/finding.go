@@ -34,8 +34,8 @@ func (e *Engine) candidateOf(s *sim.Schedule, v *record.Violation, failed, other
 	f := (&finding{in, v, failed, other, ofOracle}).failure()
 	f.OtherSide = in.runOf(other, failed, !ofOracle)
 	// Only virtual time repeats exactly, so only there does the same violation at the same step show that the reference has the bug too.
-	same := other.Find(v)
-	bothFailAlike := in.Virtual() && same != nil && same.Steps == v.Steps
+	same := other.Find(v.Signature())
+	bothFailAlike := in.Virtual() && same != nil && same.Step == v.Step
 	if e.referenceKind == refkind.OtherBuild && !ofOracle && bothFailAlike {
 		f.Shared = f.Signature
 	}
@@ -45,23 +45,18 @@ func (e *Engine) candidateOf(s *sim.Schedule, v *record.Violation, failed, other
 func (f *finding) failure() *subject.Failure {
 	e, v := f.input.engine, f.violation
 	return &subject.Failure{
-		Evidence: f, Engine: e, Input: f.input, Kind: f.kind(), Signature: v.Signature(), Cause: f.cause(), Step: v.Steps,
+		Evidence: f, Engine: e, Input: f.input, Kind: f.kind(), Signature: v.Signature(), Cause: f.cause(), Step: v.Step,
 		Control: e.control, Waived: func() bool { return e.waivers.Has(v) }, Row: e.knownBug(v),
 	}
 }
 
 func (f *finding) cause() cause.Cause {
-	kind := cause.Invariant
-	switch {
-	case f.ofOracle:
+	kind := f.violation.Check.Kind(false)
+	if f.ofOracle {
 		kind = causekey.OracleCrash
-	case f.violation.Check == record.Crash:
-		kind = causekey.TargetCrash
-	case f.violation.Check == record.Hang:
-		kind = causekey.TargetHang
 	}
 	detail, _, _ := strings.Cut(f.violation.Detail, "\n")
-	return cause.Cause{Kind: kind, Core: "cluster " + f.violation.Key(), Title: f.violation.Cause + ": " + detail}
+	return cause.Cause{Kind: kind, Core: "cluster " + f.violation.Name(), Title: f.violation.Cause + ": " + detail}
 }
 
 // racy are the checks that Redis itself fails now and then, through races in its gossip.
@@ -78,7 +73,7 @@ func (f *finding) isRacy() bool {
 
 func (f *finding) kind() subject.Kind {
 	switch v := f.violation; {
-	case v.Check == record.Crash || v.Check == record.Logged || v.Check == record.Hang && f.other.Find(v) == nil:
+	case v.Check == record.Crash || v.Check == record.Logged || v.Check == record.Hang && f.other.Find(v.Signature()) == nil:
 		return subject.Fatal
 	case v.Check == record.Turns:
 		return subject.VirtualOnly
@@ -156,9 +151,9 @@ func (f *finding) shownBy(ctx context.Context, try *sim.Schedule) *subject.Failu
 }
 
 func (f *finding) Describe(p subject.Proof) subject.Description {
-	head := fmt.Sprintf("# %s\n# reproduced %d of %d\n", f.violation.Key(), p.Hits, p.Runs)
+	head := fmt.Sprintf("# %s\n# reproduced %d of %d\n", f.violation.Name(), p.Hits, p.Runs)
 	if p.Runs == 0 {
-		head = fmt.Sprintf("# %s\n# seen once, and not run again\n", f.violation.Key())
+		head = fmt.Sprintf("# %s\n# seen once, and not run again\n", f.violation.Name())
 	}
 	if p.RealTime != "" {
 		head += subject.RealTimeMark + p.RealTime + "\n"
@@ -174,7 +169,7 @@ func (f *finding) timeline() []byte {
 	if f.ofOracle {
 		target, reference = reference, target
 	}
-	return timelinePage(f.violation.Key(), f.input.Text(), target, reference)
+	return timelinePage(f.violation.Name(), f.input.Text(), target, reference)
 }
 
 func (f *finding) Files(_ context.Context, p subject.Proof) []evidence.File {

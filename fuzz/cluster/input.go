@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/live"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/plan"
@@ -54,7 +53,7 @@ func (in input) with(s *sim.Schedule) input {
 // leadingTo returns the part of a drawn schedule that leads to a violation. It includes the next event, to keep the delay before it.
 func (in input) leadingTo(v *record.Violation, failed *record.Run) input {
 	in.options.NoRestart = !slices.ContainsFunc(failed.Events, func(ev record.Event) bool { return ev.Text == live.RestartStep })
-	if n := v.Steps + 1; in.engine.opts.Schedule == nil && n <= in.Steps() {
+	if n := v.Step + 1; in.engine.opts.Schedule == nil && n <= in.Steps() {
 		return in.with(&sim.Schedule{Setup: in.Schedule.Setup, Events: in.Schedule.Events[:n]})
 	}
 	return in
@@ -62,8 +61,7 @@ func (in input) leadingTo(v *record.Violation, failed *record.Run) input {
 
 // isMeasurement reports whether a failure is a figure that is much worse than the other side's, and so takes both sides to show.
 func isMeasurement(s failure.Signature) bool {
-	check, _, _ := strings.Cut(string(s), ": ")
-	return check == string(record.RecoveryTime) || check == string(record.LostWrites)
+	return slices.Contains([]record.Check{record.RecoveryTime, record.LostWrites}, record.CheckOf(s))
 }
 
 // NeedsOnlyTarget reports whether the failure of a saved schedule shows without any other server.

@@ -91,7 +91,7 @@ func drawChart(side string, run *record.Run, span time.Duration) *chart {
 		c.Figures += "; given up on a busy machine, at " + safetext.Line(run.Awaited.Error())
 	}
 	for _, v := range run.Violations {
-		key := safetext.Line(v.Key())
+		key := safetext.Line(v.Name())
 		c.Violations = append(c.Violations, chartViolation{key, fmt.Sprintf("%.2f", v.At.Seconds()), safetext.Lines(v.Detail)})
 		c.Alarms = append(c.Alarms, chartBox{X: c.x(min(v.At, span)), Text: string(v.Check), Hint: key})
 	}

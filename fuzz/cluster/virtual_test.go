@@ -30,7 +30,7 @@ func narrow(check record.Check, op string) *Engine {
 		run := &record.Run{Complete: true}
 		if side.New != nil && s.Engine == plan.Virtual && s.Seed == 1 && strings.Contains(string(marshal(s)), op) {
 			run.Violations = append(run.Violations, record.Violated(check, "broken", ""))
-			run.Violations[0].Steps = len(s.Events)
+			run.Violations[0].Step = len(s.Events)
 		}
 		return run, nil
 	}

@@ -8,9 +8,9 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
-	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -221,7 +221,7 @@ func (p *session) invariants(ctx context.Context) (*difference, error) {
 }
 
 func (s *side) broke(b *client.Broken) *difference {
-	return &difference{window: -1, fault: faultInvariant, side: s.index, what: s.name + ": " + b.What, signature: failure.Invariant(b.What)}
+	return &difference{window: -1, failed: record.Broke(b.What), side: s.index, what: s.name + ": " + b.What}
 }
 
 // withTarget returns d, unless d is the oracle's broken invariant and the target breaks one too. It then returns the target's.

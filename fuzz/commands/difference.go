@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/internal/safetext"
@@ -17,8 +18,9 @@ type difference struct {
 	command int
 	sent    int // the number of windows that had been sent when it was seen
 	id      uint16
-	fault   fault
-	side    int // the side that failed, unless fault is faultDiffers
+	// failed is zero if the replies differ. Otherwise side is the side that has failed.
+	failed record.Violation
+	side   int
 	// argv is the command whose replies differ. It is nil if that is not known.
 	argv    [][]byte
 	what    string
@@ -30,47 +32,37 @@ type difference struct {
 	behindBlock bool
 	// harmless is set if both sides still have the same data and connections.
 	harmless bool
-	// signature is set for a crash, a broken invariant and a report.
-	signature failure.Signature
 	// ofOracle is how the oracle has failed on the same commands as the target, if it has.
 	ofOracle failure.Signature
-	// log, report and late describe a failure, as in a [triage.Candidate].
-	log, report string
-	late        bool
+	// log and late describe a failure, as in a [triage.Candidate].
+	log  string
+	late bool
 }
 
-// onBoth reports whether both sides have failed in the same way. A hang has no signature here, because a busy machine can cause it.
-func (d *difference) onBoth() bool { return d.signature != "" && d.ofOracle == d.signature }
+// differs reports whether neither side has failed.
+func (d *difference) differs() bool { return d.failed.Check == "" }
 
-// fault is the kind of a difference.
-type fault uint8
-
-const (
-	faultDiffers fault = iota
-	faultCrash
-	faultHang
-	faultInvariant
-	faultReport // a server has logged a crash report and keeps running
-)
+// onBoth reports whether both sides have failed in the same way. A hang does not count, because a busy machine can cause it.
+func (d *difference) onBoth() bool { return d.ofOracle != "" && d.ofOracle == d.failed.Identity }
 
 // cause returns a key that is equal for all hits of one bug, like the keys of package cause.
 func (d *difference) cause() string {
 	if d.onBoth() {
 		return "both " + d.what
 	}
-	switch d.fault {
-	case faultDiffers:
+	switch d.failed.Check {
+	case "":
 		if d.inSnapshot {
 			return d.what
 		}
-	case faultInvariant, faultReport:
-		return fmt.Sprintf("%d %d %s", d.fault, d.side, safetext.Fold(d.what))
-	case faultCrash: // without a crash site, d.what quotes the log, whose times and process ids differ in every crash
+	case record.Invariant, record.Logged:
+		return fmt.Sprintf("%s %d %s", d.failed.Check, d.side, safetext.Fold(d.what))
+	case record.Crash: // without a crash site, d.what quotes the log, whose times and process ids differ in every crash
 		if cause.Crash(d.log) == "" {
-			return fmt.Sprintf("%d %d %s", d.fault, d.side, safetext.Fold(d.what))
+			return fmt.Sprintf("%s %d %s", d.failed.Check, d.side, safetext.Fold(d.what))
 		}
-	case faultHang: // the first command without a reply need not be the one that hangs
-		return fmt.Sprintf("%d %d", d.fault, d.side)
+	case record.Hang: // the first command without a reply need not be the one that hangs
+		return fmt.Sprintf("%s %d", d.failed.Check, d.side)
 	}
 	// A wrong slot or address in redirects is one bug, whichever command shows it.
 	o, t := strings.Fields(d.answers[oracleSide]), strings.Fields(d.answers[targetSide])
@@ -78,7 +70,7 @@ func (d *difference) cause() string {
 		return fmt.Sprintf("%s: same slot %v, same address %v", o[0], o[1] == t[1], o[2] == t[2])
 	}
 	class := cause.Difference(strings.Split(d.answers[oracleSide], "\n"), strings.Split(d.answers[targetSide], "\n"))
-	return fmt.Sprintf("%d %d %s: %s", d.fault, d.side, d.what, class)
+	return fmt.Sprintf("%s %d %s: %s", d.failed.Check, d.side, d.what, class)
 }
 
 // isRedirect reports whether the words of a reply are MOVED or ASK, a slot and an address.
@@ -88,17 +80,15 @@ func isRedirect(words []string) bool {
 
 // slow reports whether each hit of the difference costs a timeout or a restart.
 func (d *difference) slow() bool {
-	return d.fault != faultDiffers || d.answers[targetSide] == "nothing"
+	return !d.differs() || d.answers[targetSide] == "nothing"
 }
 
 // note describes the difference in one line.
 func (d *difference) note() string {
-	switch d.fault {
-	case faultCrash:
-		return d.what + ": crash"
-	case faultHang:
-		return d.what + ": hang"
-	case faultInvariant, faultReport:
+	switch d.failed.Check {
+	case record.Crash, record.Hang:
+		return d.what + ": " + string(d.failed.Check)
+	case record.Invariant, record.Logged:
 		return d.what
 	}
 	o, t := firstDifferentLine(d.answers[oracleSide], d.answers[targetSide])

@@ -13,14 +13,13 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
-	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -176,11 +175,11 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 		stats.Cut, e.lastSent, err = 1, nil, nil
 	case err != nil:
 	case d != nil:
-		if d.fault != faultDiffers {
+		if !d.differs() {
 			e.stopFailed()
 		}
 		inherited := e.onBoth(d) || d.side == oracleSide && e.referenceKind() == refkind.OtherBuild
-		if d.fault == faultCrash && inherited {
+		if d.failed.Check == record.Crash && inherited {
 			e.steer.crashed(d.cause(), ep.support, ep.p.sent)
 		}
 		if d.sent = len(ep.p.sent); !e.accepted(d) {
@@ -218,17 +217,8 @@ func (e *Engine) onBoth(d *difference) bool { return d.onBoth() && e.opts.Oracle
 
 // worthShrinking reports whether a difference has not been seen before, and may count.
 func (e *Engine) worthShrinking(d *difference) bool {
-	ofOracle := d.fault != faultDiffers && d.side == oracleSide
+	ofOracle := !d.differs() && d.side == oracleSide
 	return e.notes[d.cause()] == "" && !e.onBoth(d) && !(ofOracle && e.referenceKind() == refkind.OtherBuild)
-}
-
-// faultKinds maps a fault and the side that has it to the kind of finding.
-var faultKinds = map[fault][2]cause.Kind{
-	faultDiffers:   {causekey.Divergence, causekey.Divergence},
-	faultCrash:     {causekey.OracleCrash, causekey.TargetCrash},
-	faultHang:      {causekey.OracleHang, causekey.TargetHang},
-	faultInvariant: {causekey.OracleCorrupt, cause.Invariant},
-	faultReport:    {causekey.OracleCorrupt, cause.Invariant},
 }
 
 // accepted reports whether the baseline accepts a difference before reduction, and counts it if so. Such a difference is neither shrunk nor
@@ -243,7 +233,7 @@ func (e *Engine) accepted(d *difference) bool {
 
 // judge is [triage.Judge] for a difference. The key is empty unless it is in the reply to a known command.
 func (e *Engine) judge(d *difference) (key string, accepted bool) {
-	if d.fault != faultDiffers || d.argv == nil {
+	if !d.differs() || d.argv == nil {
 		return "", false
 	}
 	step := scenario.Step{Line: 1, Actor: cmdgen.NodeName, Words: scenario.Words(cmdgen.Strings(d.argv)...)}
@@ -261,19 +251,19 @@ func (e *Engine) queue(t *cmdgen.Topology, ops []cmdgen.Op, d *difference, seed 
 		ops = oneAtATime(ops)
 	}
 	c := triage.Candidate{
-		Case: pipelinedCase(t, ops, d.note(), seed), Kind: faultKinds[d.fault][d.side], Note: note, Small: small, Again: again,
-		Log: d.log, Report: d.report, Late: d.late,
+		Case: pipelinedCase(t, ops, d.note(), seed), Kind: d.failed.Check.Kind(d.side == oracleSide), Note: note, Small: small, Again: again,
+		Log: d.log, Report: d.failed.Report(), Late: d.late,
 	}
 	if d.inSnapshot {
 		stream := &c.Case.Sections[len(c.Case.Sections)-1]
 		stream.Steps = append(stream.Steps, runner.FullSnapshotStep())
-	} else if d.fault != faultDiffers && !small { // a window does not show which of its commands the server has failed in
+	} else if !d.differs() && !small { // a window does not show which of its commands the server has failed in
 		c.Part = caseOf(t, ops, d.note(), seed)
 	}
 	if e.onBoth(d) {
 		c.Asked = &triage.Answer{OnBoth: true}
 	}
-	if d.fault == faultDiffers {
+	if d.differs() {
 		c.Key, _ = e.judge(d)
 		c.Transcript = fmt.Sprintf("%s %q\n---- oracle\n%s\n---- target\n%s\n", d.what, d.argv, d.answers[oracleSide], d.answers[targetSide])
 	}

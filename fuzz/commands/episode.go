@@ -180,7 +180,7 @@ func (ep *episode) opsFrom(first int, d *difference) []cmdgen.Op {
 	for i := first; i < d.sent; i++ {
 		w := ep.p.sent[i]
 		ops := w.Ops()
-		differsInCommand := d.fault == faultDiffers && d.command >= 0 && d.command < len(ops)
+		differsInCommand := d.differs() && d.command >= 0 && d.command < len(ops)
 		if i == d.window && w.Mode == cmdgen.ModeCount && differsInCommand {
 			ops = ops[:d.command+1]
 		}

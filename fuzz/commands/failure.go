@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
@@ -129,9 +130,9 @@ func (e *Engine) queueInterrupted() (cut bool) {
 // still answers PING, and otherwise a hang.
 func (s *side) stallAtDeadline() *difference {
 	what := fmt.Sprintf("%s: no reply for %v when the time ran out", s.name, stallTime)
-	d := &difference{window: -1, fault: faultHang, side: s.index, what: what, log: s.node.Log(), late: true}
+	d := &difference{window: -1, failed: record.Violation{Check: record.Hang}, side: s.index, what: what, log: s.node.Log(), late: true}
 	if client.Ping(context.WithoutCancel(s.ctx), s.node.Addr(), stallTime/2) == nil {
-		d.fault, d.answers[s.index], d.answers[1-s.index] = faultDiffers, "nothing", anyReply
+		d.failed.Check, d.answers[s.index], d.answers[1-s.index] = "", "nothing", anyReply
 	}
 	return d
 }
@@ -144,15 +145,13 @@ func (s *side) crash() *difference {
 	}
 	s.crashed = true
 	// Any command of the window may be the cause, so none is named.
-	return &difference{
-		window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(err), log: s.node.Log(), signature: failure.Exit(err),
-	}
+	return &difference{window: -1, failed: record.Exited(err), side: s.index, what: s.name + ": " + failureReason(err), log: s.node.Log()}
 }
 
 // with returns a failure of the target together with what the oracle has shown in the same run, which may be nil.
 func (d *difference) with(oracle *difference) *difference {
 	if oracle != nil && oracle.side != d.side {
-		d.ofOracle = oracle.signature
+		d.ofOracle = oracle.failed.Identity
 	}
 	return d
 }
@@ -178,7 +177,7 @@ func (s *side) failure(ctx context.Context, during string) *difference {
 	case errors.Is(err, client.ErrEnded):
 		return s.crash()
 	case errors.Is(err, client.ErrHangs):
-		return &difference{window: -1, fault: faultHang, side: s.index, what: s.name + ": " + during + ": " + failureReason(err), log: s.node.Log()}
+		return &difference{window: -1, failed: record.Violation{Check: record.Hang}, side: s.index, what: s.name + ": " + during + ": " + failureReason(err), log: s.node.Log()}
 	}
 	return nil
 }
@@ -239,18 +238,18 @@ func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (
 // enterHang adds a hang of the target to the register. No driver sees a hang, and the commands may be those of a probe or a reduction, which
 // become no candidate. The reference is checked first, so it does not hang too.
 func (bed *testbed) enterHang(ctx context.Context, d *difference) {
-	if d.fault == faultHang && d.side == targetSide {
+	if d.failed.Check == record.Hang && d.side == targetSide {
 		register.BuildOf(bed.sides[targetSide].driver).Add(ctx, failure.Hang, d.log)
 	}
 }
 
 // withOtherSide returns the crash of the target if both sides have crashed, and otherwise d.
 func (bed *testbed) withOtherSide(ctx context.Context, d *difference) *difference {
-	if d.fault != faultCrash {
+	if d.failed.Check != record.Crash {
 		return d
 	}
 	switch other := bed.sides[1-d.side].failure(ctx, "the same commands"); {
-	case other == nil || other.fault != faultCrash:
+	case other == nil || other.failed.Check != record.Crash:
 		return d
 	case d.side == targetSide:
 		return d.with(other)
@@ -264,11 +263,8 @@ func (bed *testbed) withOtherSide(ctx context.Context, d *difference) *differenc
 func (bed *testbed) loggedReports() (found []*difference) {
 	for _, s := range bed.sides {
 		for r := crash.Survived(s.node); r != nil; r = crash.Survived(s.node) {
-			d := &difference{
-				window: -1, fault: faultReport, side: s.index, what: s.name + ": logged " + r.Key(), harmless: true, report: r.Key(), log: s.node.Log(),
-				signature: failure.Logged(r.Identity()),
-			}
-			if at := slices.IndexFunc(found, func(o *difference) bool { return o.signature == d.signature && o.side != d.side }); at >= 0 {
+			d := &difference{window: -1, failed: record.Survived(r), side: s.index, what: s.name + ": logged " + r.Key(), harmless: true, log: s.node.Log()}
+			if at := slices.IndexFunc(found, func(o *difference) bool { return o.failed.Identity == d.failed.Identity && o.side != d.side }); at >= 0 {
 				found[at] = d.with(found[at])
 			} else {
 				found = append(found, d)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -48,7 +49,7 @@ func TestDeathAfterStream(t *testing.T) {
 // A crash whose log names no place has the same cause when it happens again. Otherwise its stream could not be shrunk.
 func TestCrashWithoutAPlace(t *testing.T) {
 	causeOf := func(log string) string {
-		return (&difference{fault: faultCrash, what: failureReason(errors.New("exit status 1\n" + log)), log: log}).cause()
+		return (&difference{failed: record.Violation{Check: record.Crash}, what: failureReason(errors.New("exit status 1\n" + log)), log: log}).cause()
 	}
 	first, again := causeOf("3610:M 27 Dec 2026 12:37:24.453 # out of luck"), causeOf("14066:M 27 Dec 2026 12:39:01.186 # out of luck")
 	if other := causeOf("3610:M 27 Dec 2026 12:37:24.453 # out of disk"); first != again || first == other {

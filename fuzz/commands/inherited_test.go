@@ -217,7 +217,7 @@ func TestTailKeepsWindows(t *testing.T) {
 	ops := make([]cmdgen.Op, 2*maxTail)
 	start := maxTail - 10
 	ops[start-1].Last = true
-	if got := tail(ops, &difference{fault: faultDiffers}); len(got) != len(ops)-start {
+	if got := tail(ops, &difference{}); len(got) != len(ops)-start {
 		t.Errorf("%d commands, want %d", len(got), len(ops)-start)
 	}
 }

@@ -272,7 +272,7 @@ func (e *Engine) tryOnTarget(ctx context.Context, t *cmdgen.Topology, args []str
 	if err != nil {
 		return reply, false, err
 	}
-	if e.queue(t, ops, d, 0, true); d.fault != faultDiffers {
+	if e.queue(t, ops, d, 0, true); !d.differs() {
 		e.stopFailed()
 	}
 	return reply, false, e.reuse(ctx, t, nil)

@@ -135,7 +135,7 @@ func (e *Engine) trial(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op)
 		if d != nil && d.slow() {
 			e.stopFailed()
 		}
-	} else if d != nil && d.fault == faultDiffers && d.slow() {
+	} else if d != nil && d.differs() && d.slow() {
 		e.stopFailed() // a server that stays slow would make every later trial wait
 	}
 	e.queueReports(t, ops)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -17,7 +18,7 @@ const maxTail = 200
 // tail returns the end of a stream. A failure may be due to any command of the last windows, so more is kept for a failure.
 func tail(ops []cmdgen.Op, d *difference) []cmdgen.Op {
 	n := maxTail
-	if d.fault != faultDiffers {
+	if !d.differs() {
 		n += DefaultWindow
 	}
 	first := max(0, len(ops)-n)
@@ -48,10 +49,10 @@ type shrinker struct {
 // reproduces replays the stream, and reports whether it shows the difference again.
 func (s *shrinker) reproduces() bool {
 	// One try at a hang takes most of the budget. A case that sends one command at a time finds it at once.
-	if s.want.fault != faultHang && (s.findCrash() || s.try(s.topo, s.ops)) {
+	if s.want.failed.Check != record.Hang && (s.findCrash() || s.try(s.topo, s.ops)) {
 		return true
 	}
-	s.agreed = s.want.fault == faultDiffers && s.err == nil && s.ctx.Err() == nil && time.Now().Before(s.deadline)
+	s.agreed = s.want.differs() && s.err == nil && s.ctx.Err() == nil && time.Now().Before(s.deadline)
 	return false
 }
 
@@ -90,7 +91,7 @@ func (s *shrinker) replay(t *cmdgen.Topology, ops []cmdgen.Op) bool {
 // findCrash sends the last window one command at a time, and ends the stream with the one that the server does not survive. Every try that
 // crashes costs a restart, so a search by halves would use up the budget.
 func (s *shrinker) findCrash() bool {
-	if s.want.fault != faultCrash {
+	if s.want.failed.Check != record.Crash {
 		return false
 	}
 	single := slices.Clone(s.ops)
@@ -153,7 +154,7 @@ func (s *shrinker) arguments() {
 // cutAt ends a stream at the command whose replies differ.
 func cutAt(ops []cmdgen.Op, d *difference) []cmdgen.Op {
 	inStream := d.window >= 0 && d.command >= 0 && d.command < len(ops)
-	if !inStream || d.fault != faultDiffers {
+	if !inStream || !d.differs() {
 		return ops
 	}
 	return ops[:d.command+1]
@@ -209,13 +210,13 @@ func (e *Engine) replay(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 	}
 	d, err := e.execute(ctx, p, t, ops)
 	switch {
-	case d != nil && d.fault != faultDiffers && d.cause() != want.cause():
+	case d != nil && !d.differs() && d.cause() != want.cause():
 		e.queue(t, tail(ops, d), d, 0, false)
 	case d != nil:
 		d.adoptName(want)
 	case err == nil && !p.tainted && want.inSnapshot:
 		d, err = p.snapshot(ctx)
-	case err == nil && !p.tainted && want.fault == faultInvariant:
+	case err == nil && !p.tainted && want.failed.Check == record.Invariant:
 		d, err = p.invariants(ctx)
 	}
 	for _, report := range e.bed.loggedReports() {
@@ -272,7 +273,7 @@ func (e *Engine) execute(ctx context.Context, p *session, t *cmdgen.Topology, op
 		}
 		if d != nil {
 			d.command += done
-			if d.fault != faultDiffers {
+			if !d.differs() {
 				e.stopFailed()
 			}
 			return d, nil
@@ -284,7 +285,7 @@ func (e *Engine) execute(ctx context.Context, p *session, t *cmdgen.Topology, op
 
 // adoptName renames a difference after want, if that was found by a state query which is now a command of the stream.
 func (d *difference) adoptName(want *difference) {
-	fromStateQuery := want.window < 0 && want.fault == faultDiffers && !want.inSnapshot
+	fromStateQuery := want.window < 0 && want.differs() && !want.inSnapshot
 	if d.id == want.id && fromStateQuery {
 		d.what = want.what
 	}

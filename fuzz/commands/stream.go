@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 )
@@ -28,10 +29,10 @@ func (st stream) Run(context.Context, subject.Request) (target, reference subjec
 // referenceSince returns the reference's failure of the kind that is being sought: a crash, or a missed reply. missed is the reference's earlier
 // count of missed replies, and only a reply missed since then counts.
 func (st stream) referenceSince(missed int) subject.Run {
-	switch reference, sought := st.shrinker.e.bed.sides[oracleSide], st.shrinker.want.fault; {
-	case sought == faultCrash && reference.crashed:
+	switch reference, sought := st.shrinker.e.bed.sides[oracleSide], st.shrinker.want.failed.Check; {
+	case sought == record.Crash && reference.crashed:
 		return subject.Run{Failures: []*subject.Failure{{Kind: subject.Fatal}}}
-	case sought == faultDiffers && reference.missedReplies > missed:
+	case sought == "" && reference.missedReplies > missed:
 		return subject.Failed(subject.NoReply)
 	}
 	return subject.Run{}
@@ -41,7 +42,7 @@ func (st stream) referenceSince(missed int) subject.Run {
 // last commands.
 func (e *Engine) examine(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) (_ *shrinker, _ *triage.Answer, knownBug bool) {
 	s := &shrinker{e: e, ctx: ctx, deadline: campaign.ShrinkUntil(ctx, e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
-	if d.fault == faultReport {
+	if d.failed.Check == record.Logged {
 		e.bed.sides[d.side].stop() // a sanitizer reports once per process, so start another
 	}
 	st, reference := stream{s, ops}, e.bed.sides[oracleSide]
@@ -51,7 +52,7 @@ func (e *Engine) examine(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.O
 		TargetSilent:    d.onlySilent(targetSide),
 		ReferenceSilent: d.onlySilent(oracleSide),
 		QuickStall:      d.behindBlock && d.answers[targetSide] == "nothing",
-		TargetCrashed:   d.fault == faultCrash && d.side == targetSide && e.opts.Oracle != e.opts.Target,
+		TargetCrashed:   d.failed.Check == record.Crash && d.side == targetSide && e.opts.Oracle != e.opts.Target,
 		ReferenceBug:    e.referenceBug(d) != "" && !strings.HasPrefix(d.answers[targetSide], "-"),
 		Shrink: func() (_, _ subject.Run) {
 			s.ops = ops
@@ -74,5 +75,5 @@ func (e *Engine) referenceBug(d *difference) string {
 
 // onlySilent reports whether one side has left a command unanswered, and the other has replied to it.
 func (d *difference) onlySilent(side int) bool {
-	return d.fault == faultDiffers && d.answers[side] == "nothing" && d.answers[1-side] == anyReply
+	return d.differs() && d.answers[side] == "nothing" && d.answers[1-side] == anyReply
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/internal/longtest"
@@ -20,7 +21,7 @@ func crashingAt(command string) *pool {
 		if len(t.Steps) <= fewCommands { // the traces of the table would give the trigger away
 			at = -1
 		}
-		res := resultWith(t, at >= 0, &drive.Violation{Check: drive.Crash, Cause: "signal 11", Detail: "master ends"})
+		res := resultWith(t, at >= 0, &record.Violation{Check: record.Crash, Cause: "signal 11", Detail: "master ends"})
 		res.Complete, res.Clients = at < 0, []drive.Client{{Node: trace.Master, Waiting: at + 1}}
 		return res
 	}}
@@ -55,8 +56,8 @@ func TestSearchGetsPastOldCrashes(t *testing.T) {
 // Both builds crash on one odd ZADD, and the target on every ZADD.
 func TestOpenBugDoesNotHideItsCommand(t *testing.T) {
 	t.Parallel()
-	odd := func(tr *trace.Trace) *drive.Violation {
-		return map[bool]*drive.Violation{true: crashIn("old")}[slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return s.Is("ZADD", "odd") })]
+	odd := func(tr *trace.Trace) *record.Violation {
+		return map[bool]*record.Violation{true: crashIn("old")}[slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return s.Is("ZADD", "odd") })]
 	}
 	dir := t.TempDir()
 	night(t, dir, 1, odd, traceOf("ZADD odd 1 a"))
@@ -73,8 +74,8 @@ func TestRegressionBesideAnInheritedCrash(t *testing.T) {
 	longtest.Skip(t)
 	isZADD := func(s trace.Step) bool { return s.Is("ZADD") }
 	onKey := func(key string) model {
-		return func(tr *trace.Trace) *drive.Violation {
-			return map[bool]*drive.Violation{true: crashIn(key)}[slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return s.Is("ZADD", key) })]
+		return func(tr *trace.Trace) *record.Violation {
+			return map[bool]*record.Violation{true: crashIn(key)}[slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return s.Is("ZADD", key) })]
 		}
 	}
 	share, menu := 0.0, engineOf(nil, nil, false).menu

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -68,7 +69,7 @@ func (e *Engine) forProbe(ctx context.Context, s *drive.Server, build runner) *v
 	b := s.Probeable(ctx, report)
 	b.FailsInRealTime = func(ctx context.Context) bool {
 		res, _ := e.run(ctx, build, drive.ProbeTrace().InRealTime(), drive.Options{Fresh: true}) // the episodes report a failure of the harness
-		fails := slices.ContainsFunc(res.Violations, (*drive.Violation).Fatal)
+		fails := slices.ContainsFunc(res.Violations, (*record.Violation).Fatal)
 		if fails {
 			report(res)
 		}

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
-	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/fuzz/triage/confirm"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
@@ -18,7 +18,7 @@ func TestPageHasTheRateInRealTime(t *testing.T) {
 	for want, alsoInRealTime := range map[string]bool{"3 of 3 runs": true, "0 of 3 runs": false} {
 		dir := t.TempDir()
 		for seed := range uint64(2) {
-			e := engineOf(nil, func(tr *trace.Trace) *drive.Violation {
+			e := engineOf(nil, func(tr *trace.Trace) *record.Violation {
 				if (tr.Virtual || alsoInRealTime) && slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return s.Is("STRLEN") }) {
 					return differs
 				}

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/virtual/answers"
@@ -48,13 +49,13 @@ func (e *Engine) runReference(ctx context.Context, target *drive.Result, o drive
 
 // counterpart returns the reference's violation that makes the target's inherited, or nil: a crash at the same step, even with another signature, or
 // a check that has failed on the same values. reference may be nil.
-func counterpart(target sighting, reference *drive.Result) *drive.Violation {
+func counterpart(target sighting, reference *drive.Result) *record.Violation {
 	if reference == nil || !reference.Trace.Virtual || target.Transcript.Reached != reference.Transcript.Reached {
 		return nil
 	}
-	headline := func(v *drive.Violation) string { return strings.SplitN(v.Detail, "\n", 2)[0] }
+	headline := func(v *record.Violation) string { return strings.SplitN(v.Detail, "\n", 2)[0] }
 	for _, v := range reference.Violations {
-		bothCrash := v.Check == drive.Crash && target.Check == drive.Crash && !target.Stepped && nodeOf(v) == nodeOf(target.Violation)
+		bothCrash := v.Check == record.Crash && target.Check == record.Crash && !target.Stepped && nodeOf(v) == nodeOf(target.Violation)
 		if bothCrash || v.Signature() == target.Signature() && headline(v) == headline(target.Violation) {
 			return v
 		}
@@ -63,7 +64,7 @@ func counterpart(target sighting, reference *drive.Result) *drive.Violation {
 }
 
 // nodeOf returns the role of the node that has crashed.
-func nodeOf(crash *drive.Violation) string {
+func nodeOf(crash *record.Violation) string {
 	role, _, _ := strings.Cut(crash.Detail, " ")
 	return role
 }
@@ -72,7 +73,7 @@ func nodeOf(crash *drive.Violation) string {
 func noteBroken(res *drive.Result) {
 	for _, v := range res.Violations {
 		t := &res.Transcript
-		t.Broken, t.LosesReplies = append(t.Broken, string(v.Check)), t.LosesReplies || v.Check == drive.Replies || v.Check == drive.Blocked
+		t.Broken, t.LosesReplies = append(t.Broken, string(v.Check)), t.LosesReplies || v.Check == record.Replies || v.Check == record.Blocked
 	}
 }
 

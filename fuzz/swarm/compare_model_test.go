@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
@@ -137,11 +138,11 @@ func deliver(res *drive.Result, a answers.Answer, reply string) bool {
 		res.Violations = append(res.Violations, crashIn(rest))
 		return false
 	case hangs:
-		res.Violations = append(res.Violations, &drive.Violation{Check: drive.Hang, Cause: "a node is silent", Waited: true})
+		res.Violations = append(res.Violations, &record.Violation{Check: record.Hang, Cause: "a node is silent", Waited: true})
 		return false
 	case losesReply:
 		if !res.Transcript.Unpaired[a.Actor] {
-			res.Violations = append(res.Violations, &drive.Violation{Check: drive.Replies, Cause: "a request has no reply"})
+			res.Violations = append(res.Violations, &record.Violation{Check: record.Replies, Cause: "a request has no reply"})
 		}
 		res.Transcript.Unpaired[a.Actor] = true
 		return true

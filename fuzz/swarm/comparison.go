@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
@@ -122,8 +123,8 @@ func (c *comparison) Shrink(ctx context.Context, sought answers.Difference, keep
 }
 
 // violationOf names the client, the key and the step around which a reduction looks first.
-func violationOf(d answers.Difference) *drive.Violation {
-	return &drive.Violation{Check: drive.Answers, Cause: d.Symptom.String(), Detail: fmt.Sprintf("%s %q", d.Place.Actor, d.Place.Key), Step: d.Place.Step}
+func violationOf(d answers.Difference) *record.Violation {
+	return &record.Violation{Check: record.Answers, Cause: d.Symptom.String(), Detail: fmt.Sprintf("%s %q", d.Place.Actor, d.Place.Key), Step: d.Place.Step}
 }
 
 // Trigger leaves out the commands on keys, which mostly create the data. If no reply shows the difference, the list begins with the last step of any

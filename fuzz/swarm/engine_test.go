@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
@@ -22,13 +23,13 @@ import (
 )
 
 // model is a build without servers. It returns the violation of a trace, or nil.
-type model func(*trace.Trace) *drive.Violation
+type model func(*trace.Trace) *record.Violation
 
 func (m model) Run(_ context.Context, t *trace.Trace, _ drive.Options) (*drive.Result, error) {
 	res := &drive.Result{Trace: t, Replies: len(t.Steps), Complete: true}
 	if v := m(t); v != nil {
-		res.Complete = v.Check != drive.Crash
-		res.Violations, res.Spent, res.Logs = []*drive.Violation{v}, v.Fatal(), map[trace.Role]string{trace.Master: "log"}
+		res.Complete = v.Check != record.Crash
+		res.Violations, res.Spent, res.Logs = []*record.Violation{v}, v.Fatal(), map[string]string{"master": "log"}
 	}
 	return res, nil
 }
@@ -37,16 +38,16 @@ func (model) Late() []*drive.Result { return nil }
 func (model) Close() error          { return nil }
 
 var (
-	report  = &drive.Violation{Check: drive.Logged, Cause: "overflow in f", Located: true}
-	differs = &drive.Violation{Check: drive.Replicas, Cause: "a replica differs from its master in the set of keys"}
-	lost    = &drive.Violation{Check: drive.Durable, Cause: "an acknowledged write is lost"}
+	report  = &record.Violation{Check: record.Logged, Cause: "overflow in f", Located: true}
+	differs = &record.Violation{Check: record.Replicas, Cause: "a replica differs from its master in the set of keys"}
+	lost    = &record.Violation{Check: record.LostWrites, Cause: "an acknowledged write is lost"}
 )
 
-func sound(*trace.Trace) *drive.Violation { return nil }
+func sound(*trace.Trace) *record.Violation { return nil }
 
 // failsOn has a violation if a trace has some commands in that order.
-func failsOn(v *drive.Violation, commands ...string) model {
-	return func(t *trace.Trace) *drive.Violation {
+func failsOn(v *record.Violation, commands ...string) model {
+	return func(t *trace.Trace) *record.Violation {
 		left := commands
 		for _, s := range t.Steps {
 			if s.Is(left[0]) {
@@ -62,7 +63,7 @@ func failsOn(v *drive.Violation, commands ...string) model {
 // oneIn has the first violation of m, and then every nth.
 func oneIn(n int32, m model) model {
 	var seen atomic.Int32
-	return func(t *trace.Trace) *drive.Violation {
+	return func(t *trace.Trace) *record.Violation {
 		if v := m(t); v != nil && seen.Add(1)%n == 1 {
 			return v
 		}
@@ -71,7 +72,7 @@ func oneIn(n int32, m model) model {
 }
 
 func either(a, b model) model {
-	return func(t *trace.Trace) *drive.Violation {
+	return func(t *trace.Trace) *record.Violation {
 		if v := a(t); v != nil {
 			return v
 		}
@@ -118,7 +119,7 @@ func runCampaign(t *testing.T, e *Engine, failFlaky bool, changes ...func(*campa
 func fewEpisodes(o *campaign.Options) { o.Execs = fuzztest.Scale(30, 100) }
 
 func TestWhoIsBlamed(t *testing.T) {
-	on := func(v *drive.Violation) model { return failsOn(v, "ZADD", "ZREM") }
+	on := func(v *record.Violation) model { return failsOn(v, "ZADD", "ZREM") }
 	for name, row := range map[string]struct {
 		reference, target    model
 		twoBuilds, failFlaky bool

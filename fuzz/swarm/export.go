@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
@@ -44,7 +45,7 @@ func (f finding) asCase(ctx context.Context, p subject.Proof) []byte {
 }
 
 // shows reports whether the first fault in a run of a case is the violation v.
-func shows(res *verdict.Result, v *drive.Violation) bool {
+func shows(res *verdict.Result, v *record.Violation) bool {
 	for _, st := range res.Steps {
 		if st.Target != nil && st.Target.Fault != nil {
 			fault := st.Target.Fault
@@ -70,7 +71,7 @@ type exporter struct {
 }
 
 // export converts a trace to a case. It returns nil if a case cannot express the steps or the check.
-func export(t *trace.Trace, v *drive.Violation, s *drive.Server) *scenario.Case {
+func export(t *trace.Trace, v *record.Violation, s *drive.Server) *scenario.Case {
 	casesLackCheck := !v.Fatal() && v.Aspect == ""
 	if !t.IsPlain() || t.FailsOver() || casesLackCheck {
 		return nil
@@ -83,7 +84,7 @@ func export(t *trace.Trace, v *drive.Violation, s *drive.Server) *scenario.Case 
 			x.step(n, &t.Steps[i])
 		}
 	}
-	if v.Check == drive.Replicas {
+	if v.Check == record.Replicas {
 		x.add("master dataset note", "ok")
 		x.add("replica dataset same", "ok")
 	} else if v.Fatal() {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
@@ -12,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 )
 
 // This file describes violations to triage.
@@ -23,7 +23,7 @@ const TraceFile = "repro" + trace.Ext
 // sighting is a run of a trace. Violation is the violation being sought, and nil if the run has not shown it.
 type sighting struct {
 	*drive.Result
-	*drive.Violation
+	*record.Violation
 }
 
 // finding is a sighting as [subject.Evidence] and [subject.Hints].
@@ -39,29 +39,29 @@ func (e *Engine) failureOf(s sighting) *subject.Failure {
 	}
 }
 
-func kindOf(v *drive.Violation) subject.Kind {
+func kindOf(v *record.Violation) subject.Kind {
 	switch {
-	case v.Check == drive.Turns:
+	case v.Check == record.Turns:
 		return subject.VirtualOnly
 	case v.Fatal() && v.Waited && !v.Loops:
 		return subject.Stall
 	case v.Fatal():
 		return subject.Fatal
-	case v.Check == drive.Durable:
+	case v.Check == record.LostWrites:
 		return subject.DataLoss
 	}
 	return subject.Broken
 }
 
-func causeOf(v *drive.Violation) cause.Cause {
+func causeOf(v *record.Violation) cause.Cause {
 	detail, _, _ := strings.Cut(v.Detail, "\n")
-	c := cause.Cause{Kind: cause.Invariant, Core: "swarm " + string(v.Check) + ": " + v.Cause, Title: v.Cause + ": " + detail}
+	c := cause.Cause{Kind: v.Check.Kind(false), Core: "swarm " + v.Name(), Title: v.Cause + ": " + detail}
 	switch v.Check {
-	case drive.Crash:
-		c.Kind, c.Core = causekey.TargetCrash, v.Signature().Key()
-	case drive.Hang:
-		c.Kind, c.Core = causekey.TargetHang, v.Cause
-	case drive.Logged:
+	case record.Crash:
+		c.Core = v.Signature().Key()
+	case record.Hang:
+		c.Core = v.Cause
+	case record.Logged:
 		c.Core = "logged " + v.Signature().Key()
 	}
 	if v.OfReference { // the target's part is only what it has sent to that node
@@ -105,7 +105,7 @@ func (f finding) Files(ctx context.Context, p subject.Proof) (files []evidence.F
 	}
 	files = append(files, evidence.File{Name: "original" + trace.Ext, Data: p.Original.Input.Text()})
 	for role, log := range f.Logs {
-		files = append(files, evidence.File{Name: "target-" + string(role) + ".log", Data: []byte(log)})
+		files = append(files, evidence.File{Name: "target-" + role + ".log", Data: []byte(log)})
 	}
 	return files
 }

@@ -7,10 +7,10 @@ import (
 	"testing/synctest"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
-	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
@@ -24,7 +24,7 @@ func TestGateReducesOnlyWhatItCanAvoid(t *testing.T) {
 	for clocks, want := range map[draw.Clocks]bool{draw.MostlyVirtual: false, draw.OnlyReal: true} {
 		old, long := failsOn(crashIn("f"), "LPOS"), padded("LPOS k a")
 		var reduces atomic.Bool
-		e := engineOf(old, func(tr *trace.Trace) *drive.Violation {
+		e := engineOf(old, func(tr *trace.Trace) *record.Violation {
 			if len(tr.Steps) < len(long.Steps) && old(tr) != nil {
 				reduces.Store(true)
 			}
@@ -51,8 +51,8 @@ func TestHistoryReopensAnInheritedFailureOnlyByAHit(t *testing.T) {
 	withHistory := failsOn(crash, "HSET", "LPOS")
 	late := func() model {
 		var runs atomic.Int32
-		return func(tr *trace.Trace) *drive.Violation {
-			return map[bool]*drive.Violation{true: crash}[withHistory(tr) != nil && runs.Add(1) > 6]
+		return func(tr *trace.Trace) *record.Violation {
+			return map[bool]*record.Violation{true: crash}[withHistory(tr) != nil && runs.Add(1) > 6]
 		}
 	}
 	for name, row := range map[string]struct {
@@ -66,7 +66,7 @@ func TestHistoryReopensAnInheritedFailureOnlyByAHit(t *testing.T) {
 		"an old stack that comes late":      {late(), true, outcome.Inherited},
 	} {
 		var referenceRuns atomic.Int32
-		e := engineOf(func(*trace.Trace) *drive.Violation {
+		e := engineOf(func(*trace.Trace) *record.Violation {
 			referenceRuns.Add(1)
 			return nil
 		}, row.target, true)
@@ -99,7 +99,7 @@ func TestRerunsOfAGateHaveFewServers(t *testing.T) {
 			var servers atomic.Int32
 			ended := make(chan struct{})
 			defer close(ended)
-			waiting := func(tr *trace.Trace) *drive.Violation {
+			waiting := func(tr *trace.Trace) *record.Violation {
 				servers.Add(int32(len(tr.Nodes)))
 				<-ended
 				return nil

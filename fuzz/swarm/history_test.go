@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/fuzz/campaign/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -28,7 +29,7 @@ var sharedCommands = []string{"LPOS", "LREM", "ZADD", "HSET"}
 
 // fault is an injected bug, which needs some commands in their order.
 type fault struct {
-	*drive.Violation
+	*record.Violation
 	commands []string
 	present  bool
 }
@@ -81,7 +82,7 @@ func newHistory(t *testing.T, seed uint64) *history {
 		T: t, random: rand.New(rand.NewPCG(seed, 0)), dir: t.TempDir(),
 		met: map[failure.Signature]bool{}, alarms: map[failure.Signature]int{}, reproducers: map[string]string{},
 	}
-	for _, v := range []*drive.Violation{crashIn("f"), crashIn("g"), crashIn("f"), lost} {
+	for _, v := range []*record.Violation{crashIn("f"), crashIn("g"), crashIn("f"), lost} {
 		h.faults = append(h.faults, &fault{Violation: v, commands: h.draw(1 + h.random.IntN(2))})
 	}
 	return h
@@ -99,7 +100,7 @@ func (f *fault) isIn(t *trace.Trace) bool {
 }
 
 // run shows only the first fault of a trace, which thus hides the others.
-func (h *history) run(t *trace.Trace) *drive.Violation {
+func (h *history) run(t *trace.Trace) *record.Violation {
 	if at := slices.IndexFunc(h.faults, func(f *fault) bool { return f.isIn(t) }); at >= 0 {
 		return h.faults[at].Violation
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
@@ -126,7 +127,7 @@ func (in input) Run(ctx context.Context, r subject.Request) (target, reference s
 	} else if t.Virtual {
 		t = t.InVirtualTime(t.Seed + uint64(r.Reseed))
 	}
-	o := drive.Options{Fresh: !r.Quick || needsFresh(t, r.Sought), Only: checkOf(r.Sought)}
+	o := drive.Options{Fresh: !r.Quick || needsFresh(t, r.Sought), Only: record.CheckOf(r.Sought)}
 	release, err := e.admit(ctx, t, r)
 	if err != nil {
 		return target, reference, err
@@ -166,7 +167,7 @@ func (e *Engine) admit(ctx context.Context, t *trace.Trace, r subject.Request) (
 
 func (e *Engine) rerun(ctx context.Context, build runner, t *trace.Trace, o drive.Options, saved *savedRun) (subject.Run, error) {
 	res, err := e.run(ctx, build, t, o)
-	run := subject.Run{Reached: res.CouldShow(&drive.Violation{Check: o.Only})}
+	run := subject.Run{Reached: res.CouldShow(&record.Violation{Check: o.Only})}
 	// Servers that cannot take turns run a virtual trace in real time, where it may pass although they have its bug.
 	run.Complete = err == nil && e.hasChecked(res, o.Only) && res.Trace.Virtual == t.Virtual && !e.isSidetracked(saved, t, res)
 	run.Altered = build == e.reference && (t.Reference != nil || res.Trace.Virtual != t.Virtual || e.opts.Reference.LeftOut(t) != nil)
@@ -179,9 +180,9 @@ func (e *Engine) rerun(ctx context.Context, build runner, t *trace.Trace, o driv
 }
 
 // hasChecked reports whether a run has got to its end with all its directives, and has not left a check out.
-func (e *Engine) hasChecked(res *drive.Result, check drive.Check) bool {
-	if (check == drive.Restarts || check == drive.Migrates) && res.Facts[outcome.Unavailable]+res.Facts[outcome.Undecided] > 0 {
+func (e *Engine) hasChecked(res *drive.Result, check record.Check) bool {
+	if (check == record.Restarts || check == record.Migrates) && res.Facts[outcome.Unavailable]+res.Facts[outcome.Undecided] > 0 {
 		return false
 	}
-	return res.Complete && e.opts.Target.Can(check.Ability()) && e.opts.Target.LeftOut(res.Trace) == nil
+	return res.Complete && e.opts.Target.Can(drive.ToCheck(check)) && e.opts.Target.LeftOut(res.Trace) == nil
 }

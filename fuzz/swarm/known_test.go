@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
@@ -60,7 +61,7 @@ func wantNight(t *testing.T, sum *campaign.Summary, headline string, exit int) {
 }
 
 func TestTwoBugsWithOneSymptom(t *testing.T) {
-	for _, symptom := range []*drive.Violation{{Check: drive.Crash, Cause: "exit status 1"}, differs} {
+	for _, symptom := range []*record.Violation{{Check: record.Crash, Cause: "exit status 1"}, differs} {
 		t.Run(string(symptom.Check), func(t *testing.T) {
 			t.Parallel()
 			dir, stays := t.TempDir(), failsOn(symptom, "HSET")
@@ -108,8 +109,8 @@ func TestUnconfirmedCrashWithAKnownStack(t *testing.T) {
 	for function, exit := range map[string]int{"f": outcome.ExitOK, "g": outcome.ExitInconclusive} {
 		dir, old := t.TempDir(), failsOn(crashIn("f"), "ZADD")
 		var runs atomic.Int32
-		thrice := func(*trace.Trace) *drive.Violation {
-			return map[bool]*drive.Violation{true: crashIn(function)}[runs.Add(1) <= 3]
+		thrice := func(*trace.Trace) *record.Violation {
+			return map[bool]*record.Violation{true: crashIn(function)}[runs.Add(1) <= 3]
 		}
 		e := engineOf(sound, either(old, thrice), true)
 		nightOf(t, dir, 1, engineOf(sound, old, true), traceOf("ZADD k 1 a"))
@@ -191,7 +192,7 @@ func TestLongBugIsReducedByTheNextCampaign(t *testing.T) {
 
 func TestLoadIsKeptAsOneStep(t *testing.T) {
 	t.Parallel()
-	e := engineOf(nil, func(tr *trace.Trace) *drive.Violation {
+	e := engineOf(nil, func(tr *trace.Trace) *record.Violation {
 		if len(tr.Steps) < 300 && !slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return s.Verb == trace.Load }) {
 			return nil
 		}
@@ -208,9 +209,9 @@ func TestReductionStartsFromTheEvidence(t *testing.T) {
 	t.Parallel()
 	crash, wrong := *crashIn("f"), *differs
 	crash.Detail, wrong.Detail = "master ends", `key "{b}list": master "list", replica "none"`
-	for _, v := range []*drive.Violation{&crash, &wrong} {
+	for _, v := range []*record.Violation{&crash, &wrong} {
 		res := &drive.Result{
-			Trace: padded("LPOS {b}list a"), Logs: map[trace.Role]string{trace.Master: "------ CURRENT CLIENT INFO ------\nid=7 addr="},
+			Trace: padded("LPOS {b}list a"), Logs: map[string]string{"master": "------ CURRENT CLIENT INFO ------\nid=7 addr="},
 			Clients: []drive.Client{{Node: trace.Master, ID: "6", Waiting: 3}, {Node: trace.Master, ID: "7", Waiting: 201}},
 		}
 		s := &shrinker{Engine: engineOf(nil, failsOn(v, "LPOS"), false)}
@@ -227,7 +228,7 @@ func TestReductionStartsFromTheEvidence(t *testing.T) {
 // Both builds have a bug of the table. It is named, and no drawn trace gets a trial for it.
 func TestBugOfTheTableIsNotInvestigated(t *testing.T) {
 	t.Parallel()
-	consumers := &drive.Violation{Check: drive.Replicas, Cause: "a replica differs from its master in the consumers of a stream"}
+	consumers := &record.Violation{Check: record.Replicas, Cause: "a replica differs from its master in the consumers of a stream"}
 	bug := failsOn(consumers, "XAUTOCLAIM")
 	sum := runCampaign(t, engineOf(bug, bug, true), false)
 	if g := sum.Findings[0]; len(sum.Findings) != 1 || g.Count != 1 || g.Steps != 2 || g.Inherited != "empty-consumer-is-not-replicated" {
@@ -243,7 +244,7 @@ func TestBugOfTheTableIsNotInvestigated(t *testing.T) {
 
 func TestTracesOfOneRowShareAFolder(t *testing.T) {
 	t.Parallel()
-	consumers := &drive.Violation{Check: drive.Replicas, Cause: "a replica differs from its master in the consumers of a stream"}
+	consumers := &record.Violation{Check: record.Replicas, Cause: "a replica differs from its master in the consumers of a stream"}
 	dir := t.TempDir()
 	wantNight(t, night(t, dir, 1, either(failsOn(consumers, "XAUTOCLAIM"), failsOn(consumers, "XCLAIM")), nil), "1 new, 0 fixed, 0 open", 1)
 	if files := tracker.Reproducers(tracker.Folders(dir)[0]); len(files) < 2 {
@@ -254,7 +255,7 @@ func TestTracesOfOneRowShareAFolder(t *testing.T) {
 // A trial with the same symptom may take the rest of a campaign, so the hit of a known bug must not get into the queue.
 func TestKnownBugWaitsForNoTrial(t *testing.T) {
 	t.Parallel()
-	consumers := &drive.Violation{Check: drive.Replicas, Cause: "a replica differs from its master in the consumers of a stream"}
+	consumers := &record.Violation{Check: record.Replicas, Cause: "a replica differs from its master in the consumers of a stream"}
 	bug := failsOn(consumers, "XAUTOCLAIM")
 	e := engineOf(bug, bug, true)
 	seen := traceOf("XAUTOCLAIM {b}k g c 0 0")
@@ -270,7 +271,7 @@ func TestRaceIsMadeSteady(t *testing.T) {
 	t.Parallel()
 	bug := failsOn(differs, "EXPIRE", "LPOS")
 	racy := oneIn(3, bug)
-	e := engineOf(nil, func(tr *trace.Trace) *drive.Violation {
+	e := engineOf(nil, func(tr *trace.Trace) *record.Violation {
 		if bytes.Contains(tr.Text(), []byte("EXPIRE k 0\nsleep ")) {
 			return bug(tr)
 		} else if len(tr.Steps) > 20 {
@@ -290,7 +291,7 @@ func TestWrongDataAfterAnyWriteIsOneBug(t *testing.T) {
 	for want, writes := range map[int][]string{1: {"SADD", "HSET", "RPUSH", "SET"}, 2: {"SADD", "HSET", "SET"}} {
 		target := model(sound)
 		for _, write := range writes {
-			v := &drive.Violation{Check: drive.Replicas, Cause: "a replica differs from its master in the value of " + write}
+			v := &record.Violation{Check: record.Replicas, Cause: "a replica differs from its master in the value of " + write}
 			target = either(target, failsOn(v, write))
 		}
 		e := engineOf(nil, target, false)
@@ -308,8 +309,8 @@ func TestWrongDataAfterAnyWriteIsOneBug(t *testing.T) {
 
 func TestScriptIsOneTriggerWhicheverCommandSendsIt(t *testing.T) {
 	t.Parallel()
-	dir, target := t.TempDir(), func(tr *trace.Trace) *drive.Violation {
-		return map[bool]*drive.Violation{true: differs}[bytes.Contains(tr.Text(), []byte("error("))]
+	dir, target := t.TempDir(), func(tr *trace.Trace) *record.Violation {
+		return map[bool]*record.Violation{true: differs}[bytes.Contains(tr.Text(), []byte("error("))]
 	}
 	night(t, dir, 1, target, traceOf("EVAL error({}) 0"))
 	wantNight(t, night(t, dir, 2, target, traceOf("SCRIPT LOAD error({})", "EVALSHA 367b 0")), "0 new, 0 fixed, 1 open", 0)
@@ -321,7 +322,7 @@ func TestCheckThatIsLeftOutFixesNothing(t *testing.T) {
 	e, b := engineOf(nil, sound, false), tracker.OfText(traceOf("LPOS k a").Text())
 	b.Signature = differs.Signature()
 	before := tracker.Replay(t.Context(), triageOf(e).Bench(), b, tracker.Effort{Times: 1})
-	e.opts.Target.Unable = map[drive.Ability]string{differs.Check.Ability(): "refused"}
+	e.opts.Target.Unable = map[drive.Ability]string{drive.ToCheck(differs.Check): "refused"}
 	if after := tracker.Replay(t.Context(), triageOf(e).Bench(), b, tracker.Effort{Times: 1}); before.Present != tracker.No || after.Present != tracker.Unknown {
 		t.Errorf("with the check: %+v, without: %+v", before, after)
 	}
@@ -330,7 +331,7 @@ func TestCheckThatIsLeftOutFixesNothing(t *testing.T) {
 // Python takes "coding:" in the first two lines for the encoding of the file.
 func TestServerMessageIsNoDirectiveOfTheScript(t *testing.T) {
 	t.Parallel()
-	v := &drive.Violation{Check: drive.Crash, Cause: "panic Unknown encoding: 3"}
+	v := &record.Violation{Check: record.Crash, Cause: "panic Unknown encoding: 3"}
 	script := engineOf(nil, sound, false).failureOf(sighting{resultWith(traceOf("PING"), true, v), v}).Describe(subject.Proof{Small: true}).Script
 	if before, _, found := bytes.Cut(script, []byte("coding:")); !found || bytes.Count(before, []byte("\n")) < 2 {
 		t.Errorf("%.300s", script)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
@@ -110,7 +111,7 @@ func TestUnconfirmedFailureWaitsOneNight(t *testing.T) {
 	dir := t.TempDir()
 	unclearNight(t, dir)
 	var runs atomic.Int32
-	counting := func(tr *trace.Trace) *drive.Violation {
+	counting := func(tr *trace.Trace) *record.Violation {
 		if tr.Steps[0].Is("LPOS") {
 			runs.Add(1)
 		}
@@ -241,8 +242,8 @@ func TestMixedClustersFollowTheFormats(t *testing.T) {
 func TestNoEpisodeGivesABuildDataThatItRefuses(t *testing.T) {
 	t.Parallel()
 	for formats, want := range map[drive.Formats]int{{}: 1, {ReferenceRefuses: true}: 0} {
-		e := engineOf(sound, func(tr *trace.Trace) *drive.Violation {
-			return map[bool]*drive.Violation{true: differs}[len(tr.Reference) > 0 && tr.Reference[0] != trace.Master]
+		e := engineOf(sound, func(tr *trace.Trace) *record.Violation {
+			return map[bool]*record.Violation{true: differs}[len(tr.Reference) > 0 && tr.Reference[0] != trace.Master]
 		}, true)
 		offer := e.menu.Offer
 		offer.Reference = offer.Target

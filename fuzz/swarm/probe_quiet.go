@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
@@ -107,8 +108,8 @@ func (e *Engine) runQuiet(ctx context.Context, all ...*quiet) {
 			continue
 		}
 		for _, v := range q.result.Violations {
-			if e.referenceKind() == refkind.OtherBuild && q.rulesOut(v) && unable[v.Check.Ability()] == "" {
-				unable[cmp.Or(q.ability, v.Check.Ability())] = "a quiet cluster of the reference fails the check " + string(v.Check)
+			if e.referenceKind() == refkind.OtherBuild && q.rulesOut(v) && unable[drive.ToCheck(v.Check)] == "" {
+				unable[cmp.Or(q.ability, drive.ToCheck(v.Check))] = "a quiet cluster of the reference fails the check " + string(v.Check)
 			}
 		}
 	}
@@ -123,15 +124,15 @@ func (e *Engine) runQuiet(ctx context.Context, all ...*quiet) {
 
 // rulesOut reports whether a violation shows that an operation or a check cannot be used. The checks that a cluster runs and converges are never
 // disabled.
-func (q *quiet) rulesOut(v *drive.Violation) bool {
-	fatal := v.Fatal() || v.Check == drive.Converges
-	return v.Check != drive.Logged && (q.ability != "" || !fatal)
+func (q *quiet) rulesOut(v *record.Violation) bool {
+	fatal := v.Fatal() || v.Check == record.Converges
+	return v.Check != record.Logged && (q.ability != "" || !fatal)
 }
 
 // unformed says why the trace's cluster did not form, or returns nil.
 func (q *quiet) unformed() error {
-	if at := slices.IndexFunc(q.result.Violations, func(v *drive.Violation) bool { return v.Check == drive.Converges }); at >= 0 {
-		return errors.New(q.result.Violations[at].Cause)
+	if v := q.result.Of(record.Converges); v != nil {
+		return errors.New(v.Cause)
 	} else if q.result.Refusal != "" {
 		return errors.New(q.result.Refusal)
 	}

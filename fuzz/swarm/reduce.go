@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
@@ -221,7 +222,7 @@ func (r *reducer) dropSetup() {
 	}
 	smaller := func(t *trace.Trace) (candidates []*trace.Trace) {
 		for _, shape := range shapes {
-			if len(shape) < len(t.Nodes) && (len(shape) > 1 || r.best.Check != drive.Replicas) {
+			if len(shape) < len(t.Nodes) && (len(shape) > 1 || r.best.Check != record.Replicas) {
 				candidates = append(candidates, t.On(shape))
 			}
 		}
@@ -251,7 +252,7 @@ func isOfEvent(s *trace.Step) bool {
 
 // dropWaits tries without the events, which make every later run slow.
 func (r *reducer) dropWaits() {
-	needsCheck := r.best.Check == drive.Restarts || r.best.Check == drive.Migrates
+	needsCheck := r.best.Check == record.Restarts || r.best.Check == record.Migrates
 	if !r.drop(0, func(s trace.Step) bool {
 		if s.Verb == trace.Reset || s.Verb == trace.Check && needsCheck {
 			return false

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
-	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
@@ -85,7 +85,7 @@ func (r *reducer) followEvidence() {
 func (r *reducer) widen(end int, choices ...func(step int) bool) {
 	const atOnce = 3
 	t, kept := r.trace(), map[int]bool{}
-	needsCheck := r.best.Check != drive.Replicas && r.best.Check != drive.Replies && r.best.Step == 0
+	needsCheck := r.best.Check != record.Replicas && r.best.Check != record.Replies && r.best.Step == 0
 	alwaysStays := func(s *trace.Step) bool { return preparesNodes(s) || needsCheck && s.Verb == trace.Check }
 	var candidates []*trace.Trace
 	for _, chosen := range choices {

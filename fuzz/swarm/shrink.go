@@ -86,11 +86,9 @@ func (s *shrinker) withAnyWrite(ctx context.Context, seen sighting) (plain sight
 		}
 		t := seen.Trace.With(steps)
 		plain = s.onTarget(ctx, t, drive.Options{Fresh: needsFresh(t, seen.Signature()), Only: seen.Check}, seen.Signature())
-		at := slices.IndexFunc(plain.Violations, func(v *drive.Violation) bool { return v.Check == seen.Check })
-		if at < 0 {
+		if plain.Violation = plain.Of(seen.Check); plain.Violation == nil {
 			return sighting{}
 		}
-		plain.Violation = plain.Violations[at]
 	}
 	return plain
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
@@ -13,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
-var stalls = &drive.Violation{Check: drive.Turns, Cause: "a node stalls in virtual time", Waited: true}
+var stalls = &record.Violation{Check: record.Turns, Cause: "a node stalls in virtual time", Waited: true}
 
 // stalling is a build that has the violation of its model in virtual time, and that of inRealTime otherwise.
 type stalling struct{ model, inRealTime model }
@@ -78,7 +79,7 @@ func TestStallWithoutAReferenceKeepsItsTrace(t *testing.T) {
 func TestHangInRealTimeTakesThePlaceOfAStall(t *testing.T) {
 	t.Parallel()
 	e := engineOf(nil, sound, false)
-	e.target = &stalling{failsOn(stalls, "ZADD"), failsOn(&drive.Violation{Check: drive.Hang, Cause: "a node does not answer", Waited: true}, "ZADD")}
+	e.target = &stalling{failsOn(stalls, "ZADD"), failsOn(&record.Violation{Check: record.Hang, Cause: "a node does not answer", Waited: true}, "ZADD")}
 	sum := nightOf(t, t.TempDir(), 1, e, inVirtualTime(traceOf("ZADD k 1 a")))
 	wantNight(t, sum, "1 new, 0 fixed, 0 open", 1)
 	if len(sum.Findings) != 1 || sum.Findings[0].Signature != failure.Hang {

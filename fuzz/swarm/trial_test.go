@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -24,8 +25,8 @@ import (
 	"github.com/slotdiff/slotdiff/tests/ratetest"
 )
 
-func crashIn(function string) *drive.Violation {
-	return &drive.Violation{Check: drive.Crash, Cause: "signal 11 in " + function, Located: true}
+func crashIn(function string) *record.Violation {
+	return &record.Violation{Check: record.Crash, Cause: "signal 11 in " + function, Located: true}
 }
 
 func traceOf(commands ...string) *trace.Trace {
@@ -53,7 +54,7 @@ func TestErrorRatesOfTraces(t *testing.T) {
 	t.Parallel()
 	opts := Options{Target: &drive.Server{Driver: capable{}, Catalog: cmdgen.NewCatalog(nil, nil)}, Trace: traceOf("STRLEN k")}
 	racy := func(b *ratetest.Build) *model {
-		return new(model(func(*trace.Trace) *drive.Violation { return map[bool]*drive.Violation{true: crashIn("f")}[b.Fails()] }))
+		return new(model(func(*trace.Trace) *record.Violation { return map[bool]*record.Violation{true: crashIn("f")}[b.Fails()] }))
 	}
 	ratetest.Check(t, 400, func(t *testing.T, reference, target *ratetest.Build) bool {
 		e := newEngine(campaign.Env{ReferenceKind: refkind.OtherBuild, Parallel: 8}, opts, racy(target))
@@ -83,7 +84,7 @@ func (p *pool) Late() []*drive.Result {
 	return nil
 }
 
-func resultWith(t *trace.Trace, fails bool, violations ...*drive.Violation) *drive.Result {
+func resultWith(t *trace.Trace, fails bool, violations ...*record.Violation) *drive.Result {
 	if !fails {
 		violations = nil
 	}
@@ -113,7 +114,7 @@ func TestFindingKeepsTheHistoryThatItNeeds(t *testing.T) {
 func TestSomeEpisodesOfASanitizerBuildLookForLeaks(t *testing.T) {
 	t.Parallel()
 	e := engineOf(sound, nil, true)
-	leak := &drive.Violation{Check: drive.Logged, Cause: crash.LeakKind + " in f", Located: true}
+	leak := &record.Violation{Check: record.Logged, Cause: crash.LeakKind + " in f", Located: true}
 	e.findsLeaks, e.target = true, &pool{run: func(tr *trace.Trace, o drive.Options) *drive.Result { return resultWith(tr, o.Fresh, leak) }}
 	if sum := runCampaign(t, e, false); sum.ExitCode != outcome.ExitDifferent {
 		t.Error(sum.Outcomes.Steps)
@@ -133,7 +134,7 @@ func TestCrashOfAnIdleClusterIsTried(t *testing.T) {
 func TestReferenceIsCreditedOnlyWithItsRuns(t *testing.T) {
 	t.Parallel()
 	ctx, timeUp := context.WithCancel(t.Context())
-	e := engineOf(sound, func(*trace.Trace) *drive.Violation {
+	e := engineOf(sound, func(*trace.Trace) *record.Violation {
 		timeUp()
 		return crashIn("f")
 	}, true)
@@ -158,9 +159,11 @@ func TestWhatACampaignPublishes(t *testing.T) {
 	t.Setenv(evidence.ShippedVariable, "omit")
 	secret, inMixed := crashIn("zebrafish"), crashIn("zebrafish")
 	inMixed.OfReference = true
-	fails := func(v *drive.Violation) model { return failsOn(v, "STRLEN") }
+	fails := func(v *record.Violation) model { return failsOn(v, "STRLEN") }
 	var runs atomic.Int32
-	thrice := func(*trace.Trace) *drive.Violation { return map[bool]*drive.Violation{true: secret}[runs.Add(1) <= 3] }
+	thrice := func(*trace.Trace) *record.Violation {
+		return map[bool]*record.Violation{true: secret}[runs.Add(1) <= 3]
+	}
 	for name, row := range map[string]struct {
 		reference, target model
 		want              outcome.Outcome
@@ -197,8 +200,8 @@ func TestWhatACampaignPublishes(t *testing.T) {
 
 // underSeeds crashes in virtual time if the seed has a remainder.
 func underSeeds(modulus, remainder uint64) model {
-	return func(t *trace.Trace) *drive.Violation {
-		return map[bool]*drive.Violation{true: crashIn("f")}[t.Virtual && t.Seed%modulus == remainder]
+	return func(t *trace.Trace) *record.Violation {
+		return map[bool]*record.Violation{true: crashIn("f")}[t.Virtual && t.Seed%modulus == remainder]
 	}
 }
 
@@ -230,7 +233,7 @@ func TestReferenceGetsOtherSeeds(t *testing.T) {
 func TestNewWayToAnOldBugIsReduced(t *testing.T) {
 	t.Parallel()
 	onZadd := failsOn(crashIn("f"), "ZADD")
-	e := engineOf(func(tr *trace.Trace) *drive.Violation {
+	e := engineOf(func(tr *trace.Trace) *record.Violation {
 		if slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return s.Is("MOVE") }) {
 			return nil
 		}

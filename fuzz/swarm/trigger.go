@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
@@ -147,20 +148,8 @@ func aspectOf(s failure.Signature) string {
 	return ""
 }
 
-func isWrongData(s failure.Signature) bool { return aspectOf(s) != "" || checkOf(s) == drive.Replicas }
-
-// checkOf returns the check that a violation with a signature breaks.
-func checkOf(s failure.Signature) drive.Check {
-	switch {
-	case s.Ended():
-		return drive.Crash
-	case s == failure.Hang:
-		return drive.Hang
-	case s == failure.Logged(s.Place()):
-		return drive.Logged
-	}
-	check, _, _ := strings.Cut(s.Place(), " ")
-	return drive.Check(check)
+func isWrongData(s failure.Signature) bool {
+	return aspectOf(s) != "" || record.CheckOf(s) == record.Replicas
 }
 
 // removable leaves out the feature of a pipeline if there are others. Pipelining cannot be removed reliably: requests also pile up behind a client

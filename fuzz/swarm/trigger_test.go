@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -18,7 +19,7 @@ import (
 func TestTitleBlamesANumberOnlyIfItIsNeeded(t *testing.T) {
 	t.Parallel()
 	input, onAnyNumber := traceOf("EXPIREAT {b}k 2130706433"), failsOn(differs, "EXPIREAT")
-	onThatNumber := func(tr *trace.Trace) *drive.Violation {
+	onThatNumber := func(tr *trace.Trace) *record.Violation {
 		if slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return slices.Contains(s.Args, "2130706433") }) {
 			return differs
 		}
@@ -39,7 +40,7 @@ func TestEntryWithANeedlessNumberStillAccepts(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "baseline.txt")
 	setuptest.Write(t, file, "format 6\nok case=fuzz | invariant swarm replicas: "+differs.Cause+" after SET with an extreme number | old\n")
-	e := engineOf(nil, func(tr *trace.Trace) *drive.Violation {
+	e := engineOf(nil, func(tr *trace.Trace) *record.Violation {
 		if slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return slices.Contains(s.Args, "EX") }) {
 			return differs
 		}
@@ -57,7 +58,7 @@ func TestEntryWithANeedlessNumberStillAccepts(t *testing.T) {
 func TestRequestOfManyArgumentsIsALargeValue(t *testing.T) {
 	t.Parallel()
 	input := traceOf("DEL" + strings.Repeat(" {b}key", 600))
-	onAnyLargeRequest := func(tr *trace.Trace) *drive.Violation {
+	onAnyLargeRequest := func(tr *trace.Trace) *record.Violation {
 		if slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return sizeOf(s.Args) > 5000 }) {
 			return differs
 		}

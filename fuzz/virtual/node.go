@@ -22,6 +22,7 @@ type Node struct {
 	Skew time.Duration
 
 	world *World
+	name  string
 	// number counts the nodes of the world.
 	number int
 	port   *oracle.Port
@@ -62,7 +63,7 @@ func (w *World) NewPort() *oracle.Port {
 // [Node].Started.
 func (n *Node) Launch(d oracle.Driver, spec oracle.NodeSpec) error {
 	n.stopListening()
-	n.port = spec.Port
+	n.name, n.port = spec.Name, spec.Port
 	started, err := d.Start(clock.WithScheduler(n.world.ctx, n.nextStart()), spec)
 	if err == nil {
 		n.Started = started

@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
@@ -45,6 +47,12 @@ type InputError struct {
 	Logs map[string]string
 	// Report passes the failure on to triage, as if an episode had found it.
 	Report func()
+}
+
+// FailedInput returns the error for the violations of the probe's input, which what describes. A crash or a halt explains the others.
+func FailedInput(what string, all record.Violations, logs map[string]string, report func()) error {
+	v := cmp.Or(all.First(func(v *record.Violation) bool { return v.Check == record.Crash || v.Signature().Halts() }), all[0])
+	return &InputError{Reason: what + " fails there: " + v.Cause, Signature: v.Signature(), Logs: logs, Report: report}
 }
 
 func (e *InputError) Error() string { return e.Reason }
@@ -145,10 +153,8 @@ func (b *Build) report(ctx context.Context, err error) {
 
 // enterStall enters a hang or a stall in the register that records the failures of d's build. It does nothing for any other error.
 func enterStall(ctx context.Context, d oracle.Driver, err error) {
-	if IsHang(err, "") {
-		register.BuildOf(d).Add(ctx, failure.Hang, err.Error())
-	} else if errors.Is(err, ErrStalled) {
-		register.BuildOf(d).Add(ctx, failure.Stall, err.Error())
+	if errors.Is(err, ErrStalled) {
+		register.BuildOf(d).Add(ctx, Halted(err, "").Signature(), err.Error())
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 )
 
@@ -28,15 +29,18 @@ func (e *StallError) Error() string { return ErrStalled.Error() }
 
 func (e *StallError) Unwrap() error { return ErrStalled }
 
-// IsHang reports whether a server that has stopped with err is known to hang. That holds for a busy loop, which neither the machine's load nor the
-// library explains. Anything else is a [failure.Stall]. If a run seeks a hang or a stall, either counts as the sought failure, because a saved input
-// may carry either name.
-func IsHang(err error, sought failure.Signature) bool {
-	if sought.Halts() {
-		return sought != failure.Stall
+// Halted returns the violation of a server that has stopped with err. A busy loop is a hang, because neither the machine's load nor the library
+// explains it. Anything else is a [failure.Stall]. If a run seeks a hang or a stall, either counts as the sought failure, because a saved input may
+// carry either name.
+func Halted(err error, sought failure.Signature) *record.Violation {
+	v := record.Violated(record.Turns, "a node stalls in virtual time", "%v", err).AsTimeout()
+	if stall, ok := errors.AsType[*StallError](err); ok {
+		v.Detail, v.Loops = stall.Node.name+" does not end its turn", stall.Loops
 	}
-	stall, ok := errors.AsType[*StallError](err)
-	return ok && stall.Loops
+	if sought == failure.Hang || v.Loops && sought != failure.Stall {
+		v.Check, v.Cause = record.Hang, record.NoAnswer
+	}
+	return v
 }
 
 // busyFactor is the factor by which a wait may exceed its limit while the machine's load holds the process up.

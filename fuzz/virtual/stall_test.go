@@ -38,8 +38,8 @@ func TestLoadDoesNotChangeTheRulingOnATurn(t *testing.T) {
 }
 
 func TestSavedInputKeepsItsName(t *testing.T) {
-	loop, wait := &StallError{Loops: true}, &StallError{}
-	if !IsHang(loop, "") || IsHang(wait, "") || IsHang(loop, failure.Stall) || !IsHang(wait, failure.Hang) || !IsHang(wait, "hang: a node stops answering") {
+	loop, wait := &StallError{Node: new(Node), Loops: true}, &StallError{Node: new(Node)}
+	if !Halted(loop, "").Fatal() || Halted(wait, "").Fatal() || Halted(loop, failure.Stall).Fatal() || !Halted(wait, failure.Hang).Fatal() {
 		t.Error("want a loop to be a hang and a wait a stall, unless the other is sought")
 	}
 }

@@ -140,7 +140,7 @@ func TestOnlyALoopIsAHang(t *testing.T) {
 		send(n, request)
 		w.Sleep(time.Second)
 		err := context.Cause(w.Context())
-		if stall, ok := errors.AsType[*StallError](err); !ok || stall.Node != n || IsHang(err, "") != want {
+		if stall, ok := errors.AsType[*StallError](err); !ok || stall.Node != n || Halted(err, "").Fatal() != want {
 			t.Errorf("%s: got %#v", request, err)
 		}
 		w.Close()

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/internal/textfile"
 )
@@ -131,7 +132,7 @@ func (d *reader) read(n int, line string) error {
 	if !slices.Contains(statuses, status) {
 		return fmt.Errorf("status %q: want %s", status, strings.Join(statuses, ", "))
 	}
-	e := Difference{Reviewed: status != statusNew, Ends: status == statusEnd, Skips: status == statusSkip, Cause: what, Reason: strings.TrimSpace(f[2])}
+	e := Difference{Reviewed: status != statusNew, Ends: status == statusEnd, Skips: status == statusSkip, Cause: causekey.Stored(what), Reason: strings.TrimSpace(f[2])}
 	err := e.limit(limits)
 	if e.Listing != nil && e.Listing.ID != "" {
 		e.Listing = d.block(e.Listing.ID)

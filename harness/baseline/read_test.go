@@ -65,6 +65,9 @@ func TestRead(t *testing.T) {
 		again.Entries[0].Cause != bar.Cause || again.Entries[0].Reason != "two lines" {
 		t.Errorf("%+v, %v", again, err)
 	}
+	if e := read(t, "ok | invariant cluster placement: a node keeps a key of a slot that it does not own | x\n").Entries[0]; !strings.HasSuffix(e.Cause, ": a node has a key outside its slots") {
+		t.Errorf("a former name is read as %q", e.Cause)
+	}
 }
 
 // A list is read however an editor saves it.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
@@ -31,36 +32,36 @@ var (
 )
 
 var planted = []struct {
-	check drive.Check
+	check record.Check
 	cause string
 	trace string
 	fault fault
 }{
-	{drive.Crash, "exit status 0", lone + read, instead("STRLEN", []string{"SHUTDOWN", "NOSAVE"})},
-	{drive.Hang, "does not answer", lone + read, besides("STRLEN", func(s *session) { _ = s.node.Pause() })},
-	{drive.Logged, "overflow", lone + read, besides("STRLEN", func(s *session) {
+	{record.Crash, "exit status 0", lone + read, instead("STRLEN", []string{"SHUTDOWN", "NOSAVE"})},
+	{record.Hang, "does not answer", lone + read, besides("STRLEN", func(s *session) { _ = s.node.Pause() })},
+	{record.Logged, "overflow", lone + read, besides("STRLEN", func(s *session) {
 		s.node.report.Store(crash.All("t_string.c:7:3: runtime error: signed integer overflow: 1 + 2147483647 cannot be represented\n")[0])
 	})},
-	{drive.Replies, "has no reply", lone + read, instead("STRLEN")},
-	{drive.Replies, "more than one reply", lone + read, instead("STRLEN", ping, ping)},
-	{drive.Replies, "not well formed", lone + read, besides("STRLEN", func(s *session) { _, _ = s.client.Write([]byte("$x\r\n")) })},
-	{drive.Replies, "never comes", lone + read, besides("STRLEN", func(s *session) { s.stuck = true })},
-	{drive.Replies, "never comes", lone + "master/c do SUBSCRIBE a b\nmaster/c do GET {b}k\n", instead("end-of-trace")},
-	{drive.Blocked, "ready", lone + "master/c do BLPOP {b}l 0\nmaster/d do RPUSH {b}l a\n", fault{"BLPOP", func(s *session, args []string) [][]string {
+	{record.Replies, "has no reply", lone + read, instead("STRLEN")},
+	{record.Replies, "more than one reply", lone + read, instead("STRLEN", ping, ping)},
+	{record.Replies, "not well formed", lone + read, besides("STRLEN", func(s *session) { _, _ = s.client.Write([]byte("$x\r\n")) })},
+	{record.Replies, "never comes", lone + read, besides("STRLEN", func(s *session) { s.stuck = true })},
+	{record.Replies, "never comes", lone + "master/c do SUBSCRIBE a b\nmaster/c do GET {b}k\n", instead("end-of-trace")},
+	{record.Blocked, "ready", lone + "master/c do BLPOP {b}l 0\nmaster/d do RPUSH {b}l a\n", fault{"BLPOP", func(s *session, args []string) [][]string {
 		if s.previous != "MULTI" {
 			args[1] += "-elsewhere"
 		}
 		return [][]string{args}
 	}}},
-	{drive.Clients, "watching_clients", lone + "master/c do WATCH {b}k\n", besides("WATCH", func(s *session) { s.leaks = true })},
-	{drive.Converges, "does not serve", lone + read, instead("STRLEN", []string{"CLUSTER", "DELSLOTS", "3300"})},
-	{drive.Replicas, "expiry time of a string", pair + write + "master/c do EXPIRE {b}k 9000\n", unreplicated("EXPIRE")},
-	{drive.Replicas, "groups of a stream", pair + "master/c do XADD {b}x 1 a b\nmaster/c do XGROUP CREATE {b}x g 0\n", unreplicated("XGROUP")},
-	{drive.Replicas, "fails on a command", pair + write + read, instead("STRLEN", []string{"DEBUG", "REPLICATE", "LPUSH", "{b}k", "a"})},
-	{drive.Restarts, "RDB file changes the set of keys", lone + write + "check restart\n", instead("SHUTDOWN", []string{"SHUTDOWN", "NOSAVE"})},
-	{drive.Restarts, "append-only file changes the value", lone + "start appendonly yes\n" + write + "master/c do APPEND {b}k w\ncheck reload\n", unreplicated("APPEND")},
-	{drive.Migrates, "MIGRATE changes", split + write + "check handover\n", instead("MIGRATE", []string{"DEL", "{b}k"})},
-	{drive.Placement, "outside its slots", split + "other/c do STRLEN {b}k\n", besides("STRLEN", func(s *session) {
+	{record.Clients, "watching_clients", lone + "master/c do WATCH {b}k\n", besides("WATCH", func(s *session) { s.leaks = true })},
+	{record.Converges, "does not serve", lone + read, instead("STRLEN", []string{"CLUSTER", "DELSLOTS", "3300"})},
+	{record.Replicas, "expiry time of a string", pair + write + "master/c do EXPIRE {b}k 9000\n", unreplicated("EXPIRE")},
+	{record.Replicas, "groups of a stream", pair + "master/c do XADD {b}x 1 a b\nmaster/c do XGROUP CREATE {b}x g 0\n", unreplicated("XGROUP")},
+	{record.Replicas, "fails on a command", pair + write + read, instead("STRLEN", []string{"DEBUG", "REPLICATE", "LPUSH", "{b}k", "a"})},
+	{record.Restarts, "RDB file changes the set of keys", lone + write + "check restart\n", instead("SHUTDOWN", []string{"SHUTDOWN", "NOSAVE"})},
+	{record.Restarts, "append-only file changes the value", lone + "start appendonly yes\n" + write + "master/c do APPEND {b}k w\ncheck reload\n", unreplicated("APPEND")},
+	{record.Migrates, "MIGRATE changes", split + write + "check handover\n", instead("MIGRATE", []string{"DEL", "{b}k"})},
+	{record.Placement, "outside its slots", split + "other/c do STRLEN {b}k\n", besides("STRLEN", func(s *session) {
 		for _, l := range client.NodeLines(string(s.directly([]string{"CLUSTER", "NODES"})[0].Str)) {
 			if !l.Has("myself") {
 				s.directly([]string{"CLUSTER", "SETSLOT", "3300", "IMPORTING", l.ID}, []string{"ASKING"}, []string{"SET", "{b}k", "v"},
@@ -69,8 +70,8 @@ var planted = []struct {
 		}
 	})},
 	// A key that stays hidden outlasts the wait for a trim, which the request for a failover turns on.
-	{drive.Placement, "has a key", split + write + "master/c do CLUSTER FAILOVER\n", instead("KEYS", []string{"KEYS", "none"})},
-	{drive.Durable, "lost", lone + count, losesCount},
+	{record.Placement, "has a key", split + write + "master/c do CLUSTER FAILOVER\n", instead("KEYS", []string{"KEYS", "none"})},
+	{record.LostWrites, "lost", lone + count, losesCount},
 }
 
 func poolWith(t *testing.T, f fault) *drive.Pool {
@@ -151,7 +152,7 @@ func TestTrimWaitsForAnAbandonedFailover(t *testing.T) {
 	const failover = "/op do CLUSTER FAILOVER\nsleep 200\nsync\n"
 	tr := parse(t, "nodes master replica other spare\n"+write+"replica"+failover+"master"+failover+"replica"+failover+"check migration\n")
 	res, err := poolWith(t, fault{}).Run(t.Context(), tr, drive.Options{})
-	if err != nil || slices.ContainsFunc(res.Violations, func(v *drive.Violation) bool { return v.Check == drive.Placement }) {
+	if err != nil || slices.ContainsFunc(res.Violations, func(v *record.Violation) bool { return v.Check == record.Placement }) {
 		t.Error(res.Violations, err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/app/setup/vocabulary"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
@@ -67,7 +68,7 @@ func TestDamagedPayloads(t *testing.T) {
 		t.Errorf("the node does not refuse them: %v, %v\n%s", res.Violations, err, tr.Text())
 	}
 	faulty := behindProxy(t, s, besides("RESTORE", func(s *session) { s.directly([]string{"SHUTDOWN", "NOSAVE"}) }))
-	if res, err = poolOf(t, faulty, nil).Run(t.Context(), tr, drive.Options{}); err != nil || res.Violations == nil || res.Violations[0].Check != drive.Crash {
+	if res, err = poolOf(t, faulty, nil).Run(t.Context(), tr, drive.Options{}); err != nil || res.Violations == nil || res.Violations[0].Check != record.Crash {
 		t.Errorf("want the crash of a node that does not survive them: %v, %v", res.Violations, err)
 	}
 }

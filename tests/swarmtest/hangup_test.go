@@ -27,7 +27,7 @@ func TestHangUpWithoutACause(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			res, err := p.Run(t.Context(), parse(t, text), drive.Options{})
-			if v := res.Violations; err != nil || len(v) != 1 || !strings.Contains(v[0].Cause, "without a cause") || !drive.IsMild(v[0].Signature()) {
+			if v := res.Violations; err != nil || len(v) != 1 || !strings.Contains(v[0].Cause, "without a cause") {
 				t.Error(v, err)
 			}
 		})

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 )
 
@@ -36,7 +37,7 @@ func TestWhenWritesMustSurvive(t *testing.T) {
 			t.Parallel()
 			res, err := p.Run(t.Context(), parse(t, row.trace), drive.Options{})
 			v := res.Violations
-			if lost := len(v) == 1 && v[0].Check == drive.Durable; err != nil || lost != row.promised || !lost && v != nil {
+			if lost := len(v) == 1 && v[0].Check == record.LostWrites; err != nil || lost != row.promised || !lost && v != nil {
 				t.Error(v, res.Facts, err)
 			}
 		})

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -81,7 +82,7 @@ func TestLateCrash(t *testing.T) {
 	}
 	<-n.Done()
 	late := p.Late()
-	if len(late) != 1 || late[0].Violations[0].Check != drive.Crash || !strings.Contains(string(late[0].Trace.Text()), read) {
+	if len(late) != 1 || late[0].Violations[0].Check != record.Crash || !strings.Contains(string(late[0].Trace.Text()), read) {
 		t.Errorf("got %+v", late)
 	}
 	if again := p.Late(); again != nil {

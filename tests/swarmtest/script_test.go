@@ -14,6 +14,7 @@ import (
 	"github.com/kballard/go-shellquote"
 
 	"github.com/slotdiff/slotdiff/app/setup/vocabulary"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/show"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
@@ -35,20 +36,20 @@ func TestScriptsShowTheirBugs(t *testing.T) {
 		data         = "master/c do SET {b}k \"\\xff\\\"\"\nmaster/c do XADD {b}s 1 f @bytes:100\nmaster/c do HSET {b}h f @ms:1\n"
 	)
 	rows := []struct {
-		check          drive.Check
+		check          record.Check
 		sound, failing string
 	}{
-		{drive.Crash, "nodes master\nmaster load 10\nmaster/c tear 50 ECHO @client:c\nmaster kill\nmaster restart\n", "master/d do DEBUG SEGFAULT\n"},
-		{drive.Replicas, "nodes master replica\n" + data + "replica pause\nmaster/c call INCR {b}n\nmaster/c eval 1\n", unpropagated},
-		{drive.Restarts, "nodes master\nstart appendonly yes\nreset\n" + data + "check reload\ncheck restart\n", unpropagated},
-		{drive.Replies, "nodes master\nmaster/c queue BLPOP {b}l 0\nmaster/c do PING\nmaster/s do SUBSCRIBE a b\n", "master/d do CLIENT REPLY SKIP\n"},
+		{record.Crash, "nodes master\nmaster load 10\nmaster/c tear 50 ECHO @client:c\nmaster kill\nmaster restart\n", "master/d do DEBUG SEGFAULT\n"},
+		{record.Replicas, "nodes master replica\n" + data + "replica pause\nmaster/c call INCR {b}n\nmaster/c eval 1\n", unpropagated},
+		{record.Restarts, "nodes master\nstart appendonly yes\nreset\n" + data + "check reload\ncheck restart\n", unpropagated},
+		{record.Replies, "nodes master\nmaster/c queue BLPOP {b}l 0\nmaster/c do PING\nmaster/s do SUBSCRIBE a b\n", "master/d do CLIENT REPLY SKIP\n"},
 		{
-			drive.Replies, "nodes master\nmaster/c inline ECHO \"a \\xff\"\nmaster/g garble count\nmaster/c await 100 PONG PING\n",
+			record.Replies, "nodes master\nmaster/c inline ECHO \"a \\xff\"\nmaster/g garble count\nmaster/c await 100 PONG PING\n",
 			"master/d inline CLIENT REPLY SKIP\n",
 		},
-		{drive.Durable, "nodes master\nmaster/c do INCR {b}acknowledged\n", "master/c do FLUSHALL\n"},
+		{record.LostWrites, "nodes master\nmaster/c do INCR {b}acknowledged\n", "master/c do FLUSHALL\n"},
 		{
-			drive.Placement, "nodes master other\n" + data + "check handover\n",
+			record.Placement, "nodes master other\n" + data + "check handover\n",
 			"other/c do CLUSTER SETSLOT 7365 IMPORTING @id:master\nother/c do ASKING\nother/c do SET {c}k v\n",
 		},
 	}
@@ -58,7 +59,7 @@ func TestScriptsShowTheirBugs(t *testing.T) {
 		row, want := rows[i/2], i%2
 		cmd := exec.CommandContext(t.Context(), "python3", append([]string{"-"}, server...)...)
 		cmd.Env = append(os.Environ(), "TMPDIR="+dir)
-		cmd.Stdin = bytes.NewReader(show.Script(parse(t, row.sound+strings.Repeat(row.failing, want)), &drive.Violation{Check: row.check}, s, 1))
+		cmd.Stdin = bytes.NewReader(show.Script(parse(t, row.sound+strings.Repeat(row.failing, want)), &record.Violation{Check: row.check}, s, 1))
 		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != want || bytes.Contains(out, []byte("BUG: ")) != (want == 1) {
 			t.Errorf("%s: want exit code %d, got %v\n%s", row.check, want, cmd.ProcessState, out)
 		}
@@ -86,7 +87,7 @@ func TestScriptWritesTheDriversConfiguration(t *testing.T) {
 	steps := parse(t, "nodes master\nstart appendonly yes\nmaster/c do PING\n")
 	own := oracletest.Start(t, opened.Target, oracle.NodeSpec{Directives: s.StartDirectives(&steps.Setup)}).Conf()
 	cmd := exec.CommandContext(t.Context(), "python3", "-", program)
-	cmd.Env, cmd.Stdin = append(os.Environ(), "TMPDIR="+dir), bytes.NewReader(show.Script(steps, &drive.Violation{Check: drive.Crash}, s, 1))
+	cmd.Env, cmd.Stdin = append(os.Environ(), "TMPDIR="+dir), bytes.NewReader(show.Script(steps, &record.Violation{Check: record.Crash}, s, 1))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -109,7 +110,7 @@ func TestPageAndScriptOfAServerWithFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer opened.Close()
-	s, v := drive.NewServer(vocabulary.ForSwarm(t.Context(), opened.Target)[0]), &drive.Violation{Check: drive.Crash}
+	s, v := drive.NewServer(vocabulary.ForSwarm(t.Context(), opened.Target)[0]), &record.Violation{Check: record.Crash}
 	steps := parse(t, "nodes master\nmaster/c do DEBUG SEGFAULT\n")
 	bug := tracker.Bug{Reproducer: tracker.Reproducer{Kind: tracker.Trace, Page: show.Page(&drive.Result{Trace: steps}, v, s)}}
 	if page := string(bug.Files()[0].Data); !strings.Contains(page, "--target 'cmd:./my-server"+flags+"'") {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/app/setup/vocabulary"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
@@ -48,7 +49,7 @@ func TestTracesOfTheTableShowTheirBugs(t *testing.T) {
 				}
 				for _, tr := range runs {
 					res, err := p.Run(t.Context(), tr, drive.Options{Fresh: true})
-					crashes := tracker.IsFatal(b.Signature) && slices.ContainsFunc(res.Violations, (*drive.Violation).Fatal)
+					crashes := tracker.IsFatal(b.Signature) && slices.ContainsFunc(res.Violations, (*record.Violation).Fatal)
 					if res.Find(b.Signature) == nil && !crashes {
 						t.Errorf("%s: want %q, got %v, %v\n%s", b.Row, b.Signature, res.Violations, err, tr)
 					}
@@ -84,7 +85,7 @@ func TestLastRequestsArrive(t *testing.T) {
 	parallel.Repeat(t.Context(), 8, 8, func(i int) bool {
 		end := []string{"", "master/c close\n"}[i%2]
 		tr := parse(t, "nodes master\nmaster pause\nmaster/c do CLIENT REPLY OFF\nmaster/c do DEBUG SEGFAULT\n"+end)
-		if res, err := p.Run(t.Context(), tr, drive.Options{}); !slices.ContainsFunc(res.Violations, (*drive.Violation).Fatal) {
+		if res, err := p.Run(t.Context(), tr, drive.Options{}); !slices.ContainsFunc(res.Violations, (*record.Violation).Fatal) {
 			t.Errorf("no crash after\n%s%v", tr.Text(), err)
 		}
 		return true
@@ -118,7 +119,7 @@ master/c do EVAL "redis.set_repl(redis.REPL_REPLICA) redis.call('SET', KEYS[1], 
 master/c do LPUSH {b}k v
 `)
 	p := poolOf(t, drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0]), nil)
-	if res, err := p.Run(t.Context(), tr, drive.Options{Only: drive.Replicas}); err != nil || len(res.Violations) != 2 {
+	if res, err := p.Run(t.Context(), tr, drive.Options{Only: record.Replicas}); err != nil || len(res.Violations) != 2 {
 		t.Error(res.Violations, err)
 	}
 }

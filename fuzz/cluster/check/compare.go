@@ -30,11 +30,13 @@ func Compare(run, reference *record.Run) (found []*record.Violation, others outc
 		}
 		alike := got.Course == want.Course
 		if want.Recovery > 0 && fails(alike, got.Recovery > maxRecovery(want)) && slow == nil {
-			slow = record.Violated(record.RecoveryTime, whySlow(got, want), "%.1f s against %.1f s", got.Recovery.Seconds(), want.Recovery.Seconds()).In(got)
+			slow = record.Violated(record.RecoveryTime, whySlow(got, want), "%.1f s against %.1f s", got.Recovery.Seconds(), want.Recovery.Seconds())
+			slow.At, slow.Step = got.At, got.Steps
 		}
 		if fails(alike && got.Bounded && want.Bounded, got.Lost > lossFactor*want.Lost+lossSlack) && lossy == nil {
 			lossy = record.Violated(record.LostWrites, "a fault loses many more acknowledged writes than on the reference",
-				"%d against %d", got.Lost, want.Lost).In(got)
+				"%d against %d", got.Lost, want.Lost)
+			lossy.At, lossy.Step = got.At, got.Steps
 		}
 	}
 	return slices.DeleteFunc([]*record.Violation{slow, lossy}, func(v *record.Violation) bool { return v == nil }), others

@@ -19,7 +19,7 @@ type Result struct {
 }
 
 func (r *Result) add(v *record.Violation) {
-	if v != nil && !slices.ContainsFunc(r.Violations, func(old *record.Violation) bool { return old.Key() == v.Key() }) {
+	if v != nil && !slices.ContainsFunc(r.Violations, func(old *record.Violation) bool { return old.Name() == v.Name() }) {
 		r.Violations = append(r.Violations, v)
 	}
 }

@@ -46,7 +46,7 @@ func (c *cluster) await(ctx context.Context, limit time.Duration, try func() *re
 		case spent >= limit || lasted > grace:
 			return v
 		case c.clock.Since(began) > maxStretch*limit:
-			c.locked(func() { c.run.Starved, c.run.Awaited, v.At, v.Steps = true, v, c.now(), c.steps })
+			c.locked(func() { c.run.Starved, c.run.Awaited, v.At, v.Step = true, v, c.now(), c.steps })
 			c.abort()
 		}
 		c.sleep(ctx, c.interval())

@@ -55,7 +55,7 @@ func TestMachineIsBlamedOnlyIfTheReferenceIsSlow(t *testing.T) {
 		c.machine = &Load{}
 		c.machine.note(referenceDelay)
 		c.observer.observe(c.members[0], viewOf(t, "a", strings.Replace(healthy, "b :3@4 master", "b :3@4 master,fail", 1)))
-		if err := c.close(t.Context()); err != nil || c.run.Fails(record.Converges) == blamed {
+		if err := c.close(t.Context()); err != nil || (c.run.Of(record.Converges) != nil) == blamed {
 			t.Errorf("the reference is slow: %t; a false alarm gives %v, %v", blamed, c.run.Violations, err)
 		}
 	}
@@ -154,7 +154,7 @@ func TestOnlyAReplicaIsBoundByTheBarrier(t *testing.T) {
 		c.setup.Barrier = 1
 		c.members[2].seen = viewOf(t, "c", strings.Replace(healthy, "slave a", before, 1))
 		c.observer.observe(c.members[2], viewOf(t, "c", strings.Replace(healthy, "slave a", "slave b", 1)))
-		if err := c.close(t.Context()); err != nil || c.run.Fails(record.Converges) != blamed {
+		if err := c.close(t.Context()); err != nil || (c.run.Of(record.Converges) != nil) != blamed {
 			t.Errorf("from %s: %v, %v", before, c.run.Violations, err)
 		}
 	}

@@ -149,8 +149,8 @@ func (c *cluster) locked(f func()) {
 func (c *cluster) violate(v *record.Violation) {
 	if v != nil && v.Policy && c.Reference {
 		c.waivers.Add(v)
-	} else if v != nil && !c.waivers.Has(v) && c.run.Find(v) == nil {
-		v.At, v.Steps = cmp.Or(v.At, c.now()), c.steps
+	} else if v != nil && !c.waivers.Has(v) && c.run.Find(v.Signature()) == nil {
+		v.At, v.Step = cmp.Or(v.At, c.now()), c.steps
 		c.run.Violations = append(c.run.Violations, v)
 		if !c.outlasts(v) {
 			c.abort()

@@ -47,7 +47,7 @@ func TestOnlyNewIPAddressesShowAServerThatComparesOnlyPorts(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantTokens(t, run, "event:new-address")
-		if run.Fails(record.Converges) != c.fails || run.Complete == c.fails {
+		if (run.Of(record.Converges) != nil) != c.fails || run.Complete == c.fails {
 			t.Errorf("faulty: %t, addresses: %s; violations: %v", c.server == faulty, c.addresses, run.Violations)
 		}
 		if c.fails && !strings.Contains(fmt.Sprint(run.Violations), `n0 at "127.1.0.1:6379", not at 127.1.0.4:6379`) {

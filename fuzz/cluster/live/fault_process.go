@@ -13,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/peer/puppet"
-	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
@@ -56,9 +55,9 @@ func startFailure(onFiles bool, err error) error {
 }
 
 func crashed(exit *oracle.ExitError) *record.Violation {
-	v := record.Violated(record.Crash, cmp.Or(exit.Cause, "a node ends with "+exit.Status), "%v", exit)
-	v.Crash = failure.Exit(exit)
-	return v
+	v := record.Exited(exit)
+	v.Cause = cmp.Or(exit.Cause, "a node ends with "+exit.Status)
+	return &v
 }
 
 // checkLog looks for a command that a node has not applied, and for a report that it has survived, such as UBSan's.
@@ -67,9 +66,9 @@ func (o *operator) checkLog(m *member, n oracle.Node) {
 		o.locked(func() { o.violate(v) })
 	}
 	if r := crash.Survived(driverNode(n)); r != nil {
-		v := record.Violated(record.Logged, r.Key(), "%s: %s", m.name, r.Excerpt())
-		v.Crash = failure.Logged(r.Identity())
-		o.locked(func() { o.violate(v) })
+		v := record.Survived(r)
+		v.Detail = m.name + ": " + v.Detail
+		o.locked(func() { o.violate(&v) })
 	}
 }
 

@@ -44,7 +44,7 @@ func Run(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record
 	began := time.Now()
 	run, err := runOnce(ctx, s, side, opts, nil)
 	// On a busy machine, a start or a handshake can time out.
-	if onlyUnformed := len(run.Violations) == 1 && run.Fails(record.Forms); onlyUnformed && opts.Load.busySince(began) {
+	if onlyUnformed := len(run.Violations) == 1 && run.Of(record.Forms) != nil; onlyUnformed && opts.Load.busySince(began) {
 		run.Starved, run.Awaited, run.Violations = true, run.Violations[0], nil
 	}
 	return run, err

@@ -235,7 +235,7 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		{"crash: ", die, "a", map[string]string{"DIE": "die"}},
 		{"logged: ", start, "a", map[string]string{"log": "t_list.c:12:3: runtime error: signed integer overflow\n"}},
 		{"hang: a node does not answer", start, "a", map[string]string{"CLUSTER NODES": "close"}},
-		{"hang: a node stops answering", monitor, "a", map[string]string{"CLUSTER NODES": "close"}},
+		{"hang: a node does not answer", monitor, "a", map[string]string{"CLUSTER NODES": "close"}},
 		{"hang: a background save", idle, "a", map[string]string{"INFO PERSISTENCE": bulk("rdb_bgsave_in_progress:1\r\n")}},
 		{"", shutDown, "a", map[string]string{"SHUTDOWN SAVE": "die"}},
 		{"hang: a node does not exit", shutDown, "a", map[string]string{"SHUTDOWN SAVE": "close"}},
@@ -287,7 +287,7 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		if err := errors.Join(c.close(t.Context()), c.err); err != nil {
 			t.Errorf("%s: %v", test.want, err)
 		}
-		if got := c.run.Violations; (got == nil) != (test.want == "") || got != nil && !strings.HasPrefix(got[0].Key(), test.want) {
+		if got := c.run.Violations; (got == nil) != (test.want == "") || got != nil && !strings.HasPrefix(got[0].Name(), test.want) {
 			t.Errorf("got %v, want %q", got, test.want)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/plan"
@@ -12,7 +11,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/sim"
 	"github.com/slotdiff/slotdiff/fuzz/virtual"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
-	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -51,16 +49,11 @@ func (s *Server) Probeable(ctx context.Context, report func(*record.Run)) *virtu
 		if err != nil || run.Complete || len(run.Violations) == 0 {
 			return fmt.Sprintf("%d %s", run.Traffic, run.History), err
 		}
-		v := run.Violations[0]
-		if at := slices.IndexFunc(run.Violations, func(v *record.Violation) bool { return v.Check == record.Crash }); at >= 0 {
-			v = run.Violations[at]
-		}
-		failed := &virtual.InputError{Reason: "a cluster without faults fails there: " + v.Cause, Signature: v.Signature(), Logs: map[string]string{}}
-		failed.Report = func() { report(run) }
+		logs := map[string]string{}
 		for _, lane := range run.Lanes {
-			failed.Logs[lane.Name] = lane.Log
+			logs[lane.Name] = lane.Log
 		}
-		return "", failed
+		return "", virtual.FailedInput("a cluster without faults", run.Violations, logs, func() { report(run) })
 	}
 	return b
 }
@@ -78,24 +71,11 @@ func runVirtual(ctx context.Context, s *sim.Schedule, side Side, opts Options) (
 	switch cause := context.Cause(w.Context()); {
 	case ctx.Err() != nil || cause == nil:
 	case errors.Is(cause, virtual.ErrStalled):
-		v := w.halted(cause, opts.Sought)
-		v.At, v.Steps = run.Took, w.cluster.steps
+		v := virtual.Halted(cause, opts.Sought)
+		v.At, v.Step = run.Took, w.cluster.steps
 		run.Violations, err = append(run.Violations, v), nil
 	default:
 		err = cause
 	}
 	return run, err
-}
-
-// halted returns the violation to report when a run in virtual time has ended because a server did not finish its turn. That is either a hang, or a
-// stall that may occur only in virtual time.
-func (w *virtualWorld) halted(cause error, sought failure.Signature) *record.Violation {
-	name := "a server"
-	if stall, ok := errors.AsType[*virtual.StallError](cause); ok {
-		name = w.memberOf(stall.Node).name
-	}
-	if virtual.IsHang(cause, sought) {
-		return record.Violated(record.Hang, stopsAnswering, "%s does not end its turn", name)
-	}
-	return record.Violated(record.Turns, "a node stalls in virtual time", "%s does not end its turn", name)
 }

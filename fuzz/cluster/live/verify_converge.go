@@ -16,7 +16,7 @@ import (
 func (ob *observer) checkViews(ctx context.Context) (views, *record.Violation) {
 	all, err := ob.pollAll(ctx)
 	if err != nil || len(all) == 0 {
-		return nil, record.Violated(record.Converges, "a node does not answer", "%v", err)
+		return nil, record.Violated(record.Converges, record.NoAnswer, "%v", err)
 	}
 	var nodes []check.Node
 	for _, v := range all {

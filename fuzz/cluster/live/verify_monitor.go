@@ -23,9 +23,6 @@ const (
 	stallLimit = 2 * time.Second
 )
 
-// stopsAnswering is the cause of a hang, on either clock.
-const stopsAnswering = "a node stops answering"
-
 // monitor polls a node until the run ends.
 func (ob *observer) monitor(ctx context.Context, m *member) {
 	var silence time.Duration
@@ -67,7 +64,7 @@ func (ob *observer) monitor(ctx context.Context, m *member) {
 			silence += ob.interval()
 		}
 		if silence > hangLimit {
-			ob.fail(ctx, record.Violated(record.Hang, stopsAnswering, "%s: %v", m.name, err))
+			ob.fail(ctx, record.Violated(record.Hang, record.NoAnswer, "%s: %v", m.name, err))
 		}
 	}
 }

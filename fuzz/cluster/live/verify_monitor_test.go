@@ -32,7 +32,7 @@ func TestPollsOfOtherChecksDoNotDelayAHang(t *testing.T) {
 		t.Fatal(err)
 	}
 	silence := time.Duration(polls) * replyTimeout
-	if !c.run.Fails(record.Hang) || silence <= hangLimit || silence > hangLimit+2*replyTimeout {
+	if c.run.Of(record.Hang) == nil || silence <= hangLimit || silence > hangLimit+2*replyTimeout {
 		t.Errorf("after %d polls: %v", polls, c.run.Violations)
 	}
 }
@@ -68,7 +68,7 @@ func TestOnlyARunningNodeHangs(t *testing.T) {
 			if err := c.close(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if c.run.Fails(record.Hang) != tc.hangs {
+			if (c.run.Of(record.Hang) != nil) != tc.hangs {
 				t.Errorf("want a hang: %t, got %v", tc.hangs, c.run.Violations)
 			}
 		})

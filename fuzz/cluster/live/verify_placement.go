@@ -22,7 +22,7 @@ func (ob *observer) checkPlacement(ctx context.Context, all views) *record.Viola
 			continue
 		}
 		if wrong, err := ob.misplaced(ctx, v.member, owner.View, true); err != nil {
-			return record.Violated(record.Converges, "a node does not answer", "%s: %v", v.name, err)
+			return record.Violated(record.Converges, record.NoAnswer, "%s: %v", v.name, err)
 		} else if wrong != nil {
 			return wrong
 		}
@@ -42,7 +42,7 @@ func (ob *observer) misplaced(ctx context.Context, m *member, owner *check.View,
 	}
 	ob.mu.Lock()
 	defer ob.mu.Unlock()
-	cause := "a node keeps a key of a slot that it does not own"
+	cause := record.MisplacedKey
 	for _, key := range replies[0].Elems {
 		s := slot.Of(key.Str)
 		moving := owner.Self.Importing[s] != "" || !settled && slices.Contains(ob.exposure.unsettled, s)

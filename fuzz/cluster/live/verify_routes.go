@@ -37,7 +37,7 @@ func (ob *observer) checkRoutes(ctx context.Context, all views) *record.Violatio
 			}
 			replies, err := v.ask(ctx, []string{"GET", key}, []string{"READONLY"}, []string{"DEL", key}, []string{"READWRITE"})
 			if err != nil {
-				return record.Violated(record.Converges, "a node does not answer", "%s: %v", v.name, err)
+				return record.Violated(record.Converges, record.NoAnswer, "%s: %v", v.name, err)
 			}
 			if wrong := cmp.Or(
 				check.Redirect(v.name, "GET "+key, replies[0], owner.endpoint(), "MOVED"),

@@ -14,7 +14,7 @@ type Waivers struct {
 // Add waives the policy of a violation.
 func (w *Waivers) Add(v *record.Violation) {
 	if w != nil {
-		w.keys.Store(v.Key(), true)
+		w.keys.Store(v.Name(), true)
 	}
 }
 
@@ -23,7 +23,7 @@ func (w *Waivers) Has(v *record.Violation) bool {
 	if w == nil {
 		return false
 	}
-	_, waived := w.keys.Load(v.Key())
+	_, waived := w.keys.Load(v.Name())
 	return waived
 }
 

@@ -1,110 +1,10 @@
-// Package record holds what happened when one schedule ran on one cluster. It is data only: other packages fill, judge and draw it.
+// Package record has what the fuzzers observe: a server's failure, which is a [Violation] in all of them, and the run of a schedule on a cluster.
+// It is data only: other packages fill, judge and draw it.
 package record
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
 	"time"
-
-	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 )
-
-// Check names one property that a cluster must have. Baselines store the names, so they must not change.
-type Check string
-
-// The checks. docs/reference/cluster.md describes each.
-const (
-	Crash        Check = "crash"
-	Logged       Check = "logged"
-	Hang         Check = "hang"
-	Turns        Check = "turns"
-	Forms        Check = "forms"
-	EpochsRise   Check = "epochs-rise"
-	Votes        Check = "votes"
-	Saved        Check = "saved"
-	Converges    Check = "converges"
-	Operates     Check = "operates"
-	Placement    Check = "placement"
-	ReplicasSame Check = "replicas-equal"
-	Restarts     Check = "restarts"
-	Applies      Check = "applies"
-	Serves       Check = "serves"
-	Integrity    Check = "integrity"
-	Linearizable Check = "linearizable"
-	BoundedLoss  Check = "bounded-loss"
-	Detects      Check = "detects"
-	Elects       Check = "elects"
-	ClusterState Check = "state"
-	Routes       Check = "routes"
-	RecoveryTime Check = "recovery-time"
-	LostWrites   Check = "lost-writes"
-)
-
-// IsRule reports whether a check is of single decisions in the protocol. The cause of a violation then names the faulty rule, as a stack does.
-func (c Check) IsRule() bool {
-	return slices.Contains([]Check{Votes, Saved, Detects, Elects, ClusterState, Applies}, c)
-}
-
-// Violation is a failed check.
-type Violation struct {
-	Check Check `json:"check"`
-	// Cause is the same for every hit of one fault: it has no names or numbers.
-	Cause  string `json:"cause"`
-	Detail string `json:"detail"`
-	// At is when it happened, if that is known, and otherwise when it was noticed.
-	At time.Duration `json:"-"`
-	// Steps is how many events of the schedule had begun when it was noticed.
-	Steps int `json:"-"`
-	// Policy is set for a rule that a correct server may do without. It holds only as long as the reference follows it.
-	Policy bool `json:"-"`
-	// Resembles names the known bug of a real server that fails this check in this way. It may be empty.
-	Resembles string `json:"-"`
-	// Crash is the signature of a crash or a sanitizer's report, and empty for any other violation.
-	Crash failure.Signature `json:"-"`
-}
-
-// Violated returns a violation with a formatted detail.
-func Violated(check Check, cause, format string, args ...any) *Violation {
-	return &Violation{Check: check, Cause: cause, Detail: fmt.Sprintf(format, args...)}
-}
-
-// AsPolicy sets Policy, and returns v.
-func (v *Violation) AsPolicy() *Violation {
-	v.Policy = true
-	return v
-}
-
-// Like sets Resembles, and returns v.
-func (v *Violation) Like(bug string) *Violation {
-	v.Resembles = bug
-	return v
-}
-
-// When sets At, and returns v.
-func (v *Violation) When(at time.Duration) *Violation {
-	v.At = at
-	return v
-}
-
-// In places v at the end of a round, and returns it.
-func (v *Violation) In(r *Round) *Violation {
-	v.At, v.Steps = r.At, r.Steps
-	return v
-}
-
-// Key identifies the fault.
-func (v *Violation) Key() string { return string(v.Check) + ": " + v.Cause }
-
-// Signature is equal for violations that are the same. The key will do for most, because a check words its cause without values.
-func (v *Violation) Signature() failure.Signature {
-	if v.Check == Turns {
-		return failure.Stall
-	}
-	return cmp.Or(v.Crash, failure.Signature(v.Key()))
-}
-
-func (v *Violation) Error() string { return v.Key() + " (" + v.Detail + ")" }
 
 // State is what a node is doing.
 type State string
@@ -179,9 +79,9 @@ type Run struct {
 	// Complete is set if the run got as far as checking the history of its last round.
 	Complete bool
 	// Starved is set if the run was given up because the machine was too busy for the reference as well. Awaited is what it was waiting to end.
-	Starved    bool
-	Awaited    *Violation
-	Violations []*Violation
+	Starved bool
+	Awaited *Violation
+	Violations
 	// Recovery is the longest time that the cluster took to converge after a fault. It is zero if there was no fault.
 	Recovery time.Duration
 	// Operations counts the clients' operations that were acknowledged, and Packets the bus packets that were inspected.
@@ -196,19 +96,4 @@ type Run struct {
 	History []byte
 	// Traffic is a hash of the bus packets and their times. It is zero in real time.
 	Traffic uint64
-}
-
-// Find returns the first violation that is the same as want, or nil.
-func (r *Run) Find(want *Violation) *Violation {
-	for _, v := range r.Violations {
-		if v.Signature() == want.Signature() {
-			return v
-		}
-	}
-	return nil
-}
-
-// Fails reports whether the run violates a check, for whatever cause.
-func (r *Run) Fails(check Check) bool {
-	return slices.ContainsFunc(r.Violations, func(v *Violation) bool { return v.Check == check })
 }

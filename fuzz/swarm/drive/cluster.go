@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/topology"
@@ -93,7 +94,7 @@ func (c *cluster) form(reference *Server) error {
 		return declinedError{err}
 	} else if err != nil {
 		failed, _ := errors.AsType[*topology.Error](err)
-		return violated(Converges, "the cluster does not form: "+cmp.Or(failed, &topology.Error{Cause: "a node fails"}).Cause, "%v", err)
+		return record.Violated(record.Converges, "the cluster does not form: "+cmp.Or(failed, &topology.Error{Cause: "a node fails"}).Cause, "%v", err)
 	}
 	// A new master refuses keys for two seconds, and polling with GET is cheaper than settle.
 	if _, err := c.poll(c.patience, func() (bool, error) {
@@ -156,7 +157,7 @@ func (c *cluster) build(t topology.Topology) error {
 }
 
 // crashed returns the crash of the first node that has one.
-func (c *cluster) crashed() (v *Violation) {
+func (c *cluster) crashed() (v *record.Violation) {
 	for _, n := range c.nodes {
 		v = cmp.Or(v, n.crashed())
 	}
@@ -164,10 +165,10 @@ func (c *cluster) crashed() (v *Violation) {
 }
 
 // logged returns the reports that the nodes have survived, such as UBSan's.
-func (c *cluster) logged() (all []*Violation) {
+func (c *cluster) logged() (all []*record.Violation) {
 	for _, n := range c.nodes {
 		for r := crash.Survived(n.Node); r != nil; r = crash.Survived(n.Node) {
-			v := n.violated(Logged, r.Identity(), "%s\n%s", n.role, r.Excerpt())
+			v := n.violated(record.Logged, r.Identity(), "%s\n%s", n.role, r.Excerpt())
 			v.Located, c.spent = r.Located(), true // a process reports each place once
 			all = append(all, v)
 		}
@@ -175,12 +176,12 @@ func (c *cluster) logged() (all []*Violation) {
 	return all
 }
 
-func (c *cluster) logs() map[trace.Role]string {
+func (c *cluster) logs() map[string]string {
 	const most = 256 << 10
-	logs := map[trace.Role]string{}
+	logs := map[string]string{}
 	for _, n := range c.nodes {
 		log := n.Log()
-		logs[n.role] = log[max(0, len(log)-most):]
+		logs[string(n.role)] = log[max(0, len(log)-most):]
 	}
 	return logs
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -70,7 +71,7 @@ type progress struct {
 	// dropped is set if the node has closed the connection before the reply to an end marker. last is the request that it has answered last.
 	dropped   bool
 	last      []string
-	violation *Violation
+	violation *record.Violation
 }
 
 // complete reports whether the end markers are answered.
@@ -260,7 +261,7 @@ func (c *conn) takeAll(p []byte) []byte {
 			c.ignores = true
 			return nil
 		case err != nil:
-			c.violate(violated(Replies, malformedReply, "%s: %v in %.80q", c.actor, err, p))
+			c.violate(record.Violated(record.Replies, malformedReply, "%s: %v in %.80q", c.actor, err, p))
 			c.closed, c.dropped = true, !c.complete()
 			return nil
 		}
@@ -275,7 +276,7 @@ func (c *conn) takeAll(p []byte) []byte {
 }
 
 // violate keeps the first violation. c.mu is held.
-func (c *conn) violate(v *Violation) {
+func (c *conn) violate(v *record.Violation) {
 	if c.violation == nil {
 		c.violation = v
 	}
@@ -300,14 +301,14 @@ func (c *conn) take(raw []byte) {
 	case bytes.HasPrefix(raw, []byte("-UNBLOCKED")):
 		c.unblocked = max(c.answered, c.unblocked) + 1 // messages may have used up the open requests, and answered then stands still
 	case bytes.HasPrefix(raw, []byte("-ERR Protocol error")) && !c.garbled:
-		c.violate(violated(Replies, "a well-formed request gets a protocol error", "%s: %q", c.actor, raw))
+		c.violate(record.Violated(record.Replies, "a well-formed request gets a protocol error", "%s: %q", c.actor, raw))
 	}
 	switch c.ended = after >= 0; {
 	case c.replyMode != counted:
 	case len(c.open) == 0 || c.ended && len(c.open)-1 < after:
-		c.violate(violated(Replies, "a request has more than one reply", "%s: reply %d is %.80q", c.actor, c.answered+1, raw))
+		c.violate(record.Violated(record.Replies, "a request has more than one reply", "%s: reply %d is %.80q", c.actor, c.answered+1, raw))
 	case c.ended && len(c.open)-1 > after:
-		c.violate(violated(Replies, "a request has no reply", "%s: %d of %d replies are missing", c.actor, len(c.open)-1-after, c.answered+len(c.open)))
+		c.violate(record.Violated(record.Replies, "a request has no reply", "%s: %d of %d replies are missing", c.actor, len(c.open)-1-after, c.answered+len(c.open)))
 	}
 	if len(c.open) == 0 {
 		return

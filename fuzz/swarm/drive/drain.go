@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -101,7 +102,7 @@ func (r *run) awaitReplies() error {
 var notBlocked = lazyre.New(` flags=[^b ]+ .* omem=0 `)
 
 // awaitNext waits for one more reply. A client that the server itself reports as idle gets only a fraction of the timeout.
-func (r *run) awaitNext(c *conn) (overdue *Violation, _ error) {
+func (r *run) awaitNext(c *conn) (overdue *record.Violation, _ error) {
 	const parts = 6
 	s, line, idle := c.state(), resp.Value{}, 0
 	moved := func() bool { return !c.waits() || c.state().answered > s.answered }
@@ -121,9 +122,7 @@ func (r *run) awaitNext(c *conn) (overdue *Violation, _ error) {
 			idle++
 		}
 	}
-	overdue = violated(Replies, "a reply never comes", "%s waits for %.40q\n%s", c.actor, append(slices.Clip(s.open), request{})[0].args, line.Str)
-	overdue.Waited = true
-	return overdue, nil
+	return record.Violated(record.Replies, "a reply never comes", "%s waits for %.40q\n%s", c.actor, append(slices.Clip(s.open), request{})[0].args, line.Str).AsTimeout(), nil
 }
 
 // release unblocks a connection. If it waits for a key, the same command is first tried in a transaction, where it cannot block: it must
@@ -167,7 +166,7 @@ func (r *run) release(c *conn) error {
 	case got.Nil:
 		r.record(nil)
 	default:
-		r.record(violated(Blocked, "a client stays blocked on a key that is ready", "%s waits in %.40q, which gives another client %.80q",
+		r.record(record.Violated(record.Blocked, "a client stays blocked on a key that is ready", "%s waits in %.40q, which gives another client %.80q",
 			c.actor, s.open[0].args, resp.Text(got)))
 	}
 	return err

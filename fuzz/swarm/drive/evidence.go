@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -74,14 +75,14 @@ var currentClient = lazyre.New(`CLIENT INFO -+\s+id=(\d+) `)
 
 // FailingStep returns the number of the step at which a node has probably crashed or hung, or zero. That is the open request of the client
 // in its crash report, or else the first one after its last reply.
-func (r *Result) FailingStep(v *Violation) (step int) {
+func (r *Result) FailingStep(v *record.Violation) (step int) {
 	if v.Step > 0 {
 		return v.Step
 	}
 	clients := slices.DeleteFunc(slices.Clone(r.Clients), func(c Client) bool { return !v.Fatal() || !strings.HasPrefix(v.Detail, string(c.Node)) })
 	answered := 0
 	for _, c := range clients {
-		if m := currentClient.FindStringSubmatch(r.Logs[c.Node]); m != nil && m[1] == c.ID && c.Waiting > 0 {
+		if m := currentClient.FindStringSubmatch(r.Logs[string(c.Node)]); m != nil && m[1] == c.ID && c.Waiting > 0 {
 			return c.Waiting
 		}
 		answered = max(answered, c.Answered)

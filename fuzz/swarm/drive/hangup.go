@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
@@ -18,7 +19,7 @@ var (
 
 // hungUp returns a violation if a node has closed a connection although the trace gives it no cause. The error is that of a node which
 // has crashed, because that closes its connections too.
-func (r *run) hungUp(c *conn) (*Violation, error) {
+func (r *run) hungUp(c *conn) (*record.Violation, error) {
 	s := c.state()
 	if !s.dropped || s.replyMode == unframed || r.mayClose(c) {
 		return nil, nil
@@ -29,7 +30,7 @@ func (r *run) hungUp(c *conn) (*Violation, error) {
 	if excused, err := r.mayHaveOverflowed(c); excused || err != nil {
 		return nil, err
 	}
-	return violated(Replies, "a node closes a connection without a cause", "%s, after %d replies; the last was to %.40q", c.actor, s.answered, s.last), nil
+	return record.Violated(record.Replies, "a node closes a connection without a cause", "%s, after %d replies; the last was to %.40q", c.actor, s.answered, s.last), nil
 }
 
 // mayClose reports whether the trace allows a node to close a connection. The place of a command in the trace does not matter, because a transaction,

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/observe/topology"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
@@ -27,7 +28,7 @@ type manager struct {
 // topologyUpdate is a change that the hook has yet to apply.
 type topologyUpdate struct {
 	// failure is the failure of the last attempt, or nil.
-	failure *Violation
+	failure *record.Violation
 }
 
 // hookMigration is a run of the hook that moves the hot slot.
@@ -55,7 +56,7 @@ func (n *node) noteRestart() {
 }
 
 // manage waits for a migration, and has the hook apply what has changed. pending is the hook's failure, which may be a temporary effect of the trace.
-func (c *cluster) manage() (pending *Violation, err error) {
+func (c *cluster) manage() (pending *record.Violation, err error) {
 	if c.migration == nil && c.update == nil {
 		return nil, nil
 	}
@@ -78,7 +79,7 @@ func (c *cluster) manage() (pending *Violation, err error) {
 	if err := c.hook.Build(c.ctx, c.wanted); isDeclined(err) {
 		return nil, declinedError{err}
 	} else if err != nil {
-		c.update = &topologyUpdate{failure: violated(Converges, "the topology hook fails", "%v", err)}
+		c.update = &topologyUpdate{failure: record.Violated(record.Converges, "the topology hook fails", "%v", err)}
 		return c.update.failure, c.ctx.Err()
 	}
 	for i := range c.wanted {
@@ -161,7 +162,7 @@ func (r *run) moveByHook() (what string, err error) {
 	case isDeclined(r.moveFailed):
 		return "", declinedError{r.moveFailed}
 	case r.moveFailed != nil:
-		return "", violated(Migrates, what+" fails", "%v", r.moveFailed)
+		return "", record.Violated(record.Migrates, what+" fails", "%v", r.moveFailed)
 	}
 	return what, nil
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
@@ -108,9 +109,7 @@ func (r *run) endMigrations() error {
 	if done, err = r.poll(r.patience, idle); done || err != nil {
 		return err
 	}
-	v := violated(Converges, "an atomic migration does not end", "%s still has one after all were cancelled", busy.role)
-	v.Waited = true
-	return v
+	return record.Violated(record.Converges, "an atomic migration does not end", "%s still has one after all were cancelled", busy.role).AsTimeout()
 }
 
 // migrating reports whether the node takes part in an atomic migration, or still deletes the keys of one.

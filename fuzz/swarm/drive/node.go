@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
@@ -46,14 +47,14 @@ func isClosed(c <-chan struct{}) bool {
 }
 
 // violated returns a failure of this node's process.
-func (n *node) violated(check Check, cause, format string, args ...any) *Violation {
-	v := violated(check, cause, format, args...)
+func (n *node) violated(check record.Check, cause, format string, args ...any) *record.Violation {
+	v := record.Violated(check, cause, format, args...)
 	v.OfReference = n.server != n.cluster.server
 	return v
 }
 
 // crashed returns how the node has ended, unless it runs, was killed, or has obeyed a SHUTDOWN.
-func (n *node) crashed() *Violation {
+func (n *node) crashed() *record.Violation {
 	exit, ended := errors.AsType[*oracle.ExitError](n.Err())
 	if !ended || n.cluster.shutsDown && isClean(exit) {
 		return nil
@@ -63,8 +64,8 @@ func (n *node) crashed() *Violation {
 
 func isClean(exit *oracle.ExitError) bool { return !exit.Crashed && exit.Status == "exit status 0" }
 
-func (n *node) exitViolation(exit *oracle.ExitError) *Violation {
-	v := n.violated(Crash, failure.Exit(exit).Place(), "%s ends with %s\n%s", n.role, exit.Status, exit.Log)
+func (n *node) exitViolation(exit *oracle.ExitError) *record.Violation {
+	v := n.violated(record.Crash, failure.Exit(exit).Place(), "%s ends with %s\n%s", n.role, exit.Status, exit.Log)
 	report := crash.Final(exit.Log)
 	v.Located = report != nil && report.Located()
 	return v
@@ -76,7 +77,7 @@ func (n *node) startFailure(err error) error {
 	case exited:
 		return n.exitViolation(exit)
 	case err != nil && n.Node != nil && n.cluster.ctx.Err() == nil:
-		return violated(Restarts, "a node does not start from its files", "%v", err)
+		return record.Violated(record.Restarts, "a node does not start from its files", "%v", err)
 	}
 	return err
 }
@@ -152,7 +153,7 @@ func (n *node) ask(commands ...[]string) (replies []resp.Value, err error) {
 			replies, last = n.send(commands)
 		}
 		if _, malformed := errors.AsType[*resp.FormatError](last); malformed {
-			return false, violated(Replies, malformedReply, "%s, to %q: %v", n.role, commands[0], last)
+			return false, record.Violated(record.Replies, malformedReply, "%s, to %q: %v", n.role, commands[0], last)
 		} else if errors.Is(last, client.ErrTooLarge) {
 			return false, errTooLarge
 		}
@@ -161,9 +162,7 @@ func (n *node) ask(commands ...[]string) (replies []resp.Value, err error) {
 	if err != nil || done && last == nil {
 		return replies, err
 	}
-	v := n.violated(Hang, "a node does not answer", "%s, to %q: %v", n.role, commands[0], last)
-	v.Waited = true
-	return nil, v
+	return nil, n.violated(record.Hang, record.NoAnswer, "%s, to %q: %v", n.role, commands[0], last).AsTimeout()
 }
 
 // errTooLarge says that a node has more data than the checks can read.

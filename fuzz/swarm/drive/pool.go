@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/internal/runenv"
@@ -222,7 +223,7 @@ func (p *Pool) sweep() {
 			idle := trace.Step{Verb: trace.Sleep, N: int(min(maxIdle, time.Since(w.since)).Milliseconds())}
 			at := len(w.history) - 1
 			last := w.history[at].With(append(slices.Clip(w.history[at].Steps), idle))
-			p.late = append(p.late, &Result{Trace: last, History: w.history[:at], Violations: []*Violation{v}, Logs: w.logs()})
+			p.late = append(p.late, &Result{Trace: last, History: w.history[:at], Violations: []*record.Violation{v}, Logs: w.logs()})
 		} else if time.Since(w.since) < maxIdle && (surplus <= 0 || p.demands[w.key].urgent > 0) {
 			return false
 		}

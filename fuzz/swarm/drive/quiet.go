@@ -1,6 +1,9 @@
 package drive
 
-import "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+import (
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+)
 
 // Ability names a check or an operation that a campaign may have to do without.
 type Ability string
@@ -11,8 +14,8 @@ const (
 	Return    Ability = "restarts of killed nodes"
 )
 
-// Ability returns the name under which the check is left out.
-func (c Check) Ability() Ability { return Ability("the check " + c) }
+// ToCheck returns the ability to make a check.
+func ToCheck(c record.Check) Ability { return Ability("the check " + c) }
 
 // After returns the ability of the step [trace.Check] with an operation.
 func After(operation string, fromLog bool) Ability {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 )
 
@@ -27,8 +28,7 @@ const resetWithin = 2 * time.Second
 // reset makes the cluster like a new one, or marks it as spent. Nodes remember an election for two node timeouts, which would
 // decide the next one.
 func (r *run) reset() error {
-	misplaced := slices.ContainsFunc(r.Violations, func(v *Violation) bool { return v.Check == Placement })
-	reusable := !misplaced && r.server.Has("flushall")
+	reusable := r.Of(record.Placement) == nil && r.server.Has("flushall")
 	if r.spent = r.spent || !reusable || r.hasChangedRoles(); r.spent {
 		return nil
 	}

@@ -14,95 +14,19 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/effort"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/virtual/answers"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
-	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
-	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
-
-// Check names what a cluster must do.
-type Check string
-
-// The checks. docs/reference/swarm.md explains each.
-const (
-	Crash     Check = "crash"
-	Hang      Check = "hang"
-	Logged    Check = "logged"
-	Replies   Check = "replies"
-	Blocked   Check = "blocked"
-	Clients   Check = "clients"
-	Converges Check = "converges"
-	Replicas  Check = "replicas"
-	Restarts  Check = "restarts"
-	Migrates  Check = "migrates"
-	Placement Check = "placement"
-	Durable   Check = "lost-writes"
-	// Turns takes the place of Hang in virtual time, where the preload library may be the cause of all but a loop.
-	Turns Check = "turns"
-	// Answers takes two runs, and so is left to package swarm.
-	Answers Check = "answers"
-)
-
-// Violation is a check that has failed.
-type Violation struct {
-	Check Check
-	// Cause is the same whenever the check fails in this way, and Detail has the values.
-	Cause, Detail string
-	// Aspect is the property in which two copies of the data differ. It is empty for other checks.
-	Aspect string
-	// Key is the key that has that property.
-	Key string
-	// Step is the step of the request whose answer differs. It is zero for other checks.
-	Step int
-	// Located is set if Cause names a place in the server's code. Otherwise different bugs may share it.
-	Located bool
-	// Waited is set if the violation is a timeout: it was detected by waiting for the run's patience.
-	Waited bool
-	// Loops is set for a hang in which a process has kept using the processor. A busy machine does not explain that.
-	Loops bool
-	// OfReference is set if a node of the reference's build has failed in a mixed cluster.
-	OfReference bool
-}
-
-func violated(check Check, cause, format string, args ...any) *Violation {
-	return &Violation{Check: check, Cause: cause, Detail: fmt.Sprintf(format, args...)}
-}
-
-func (v *Violation) Error() string { return v.Cause + ": " + v.Detail }
-
-// Fatal reports whether a server has crashed, hangs, or has logged a sanitizer's report.
-func (v *Violation) Fatal() bool { return v.Check == Crash || v.Check == Hang || v.Check == Logged }
-
-// Signature is the same for violations that look alike.
-func (v *Violation) Signature() failure.Signature {
-	switch v.Check {
-	case Crash:
-		return failure.Crash(v.Cause)
-	case Hang:
-		return failure.Hang
-	case Turns:
-		return failure.Stall
-	case Logged:
-		return failure.Logged(v.Cause)
-	}
-	return failure.Invariant(string(v.Check) + " " + v.Cause)
-}
-
-// mild matches the signatures of wrong data and of a wrong number of replies.
-var mild = lazyre.New(`^invariant (replicas|blocked|(restarts|migrates) .* changes|replies (a request has|a node closes)) `)
-
-// IsMild reports whether a run goes on at once after a violation, and leaves a cluster that can be used again.
-func IsMild(s failure.Signature) bool { return mild.MatchString(string(s)) }
 
 // Result is what one run has shown.
 type Result struct {
@@ -111,7 +35,7 @@ type Result struct {
 	History []*trace.Trace
 	// Stepped is set if the run got through all its steps, and Complete if through its checks too.
 	Stepped, Complete bool
-	Violations        []*Violation
+	record.Violations
 	// Refusal is what the server or its hook has said to an operation that it would not begin.
 	Refusal string
 	// Replies counts the replies that clients have read, and Facts the checks that have passed or did not apply.
@@ -123,38 +47,30 @@ type Result struct {
 	// Spent is set if the cluster could not be used again.
 	Spent bool
 	// Logs is nil unless there is a violation.
-	Logs    map[trace.Role]string
+	Logs    map[string]string
 	Clients []Client
 	// Transcript has no answers unless the options ask for them, and the run was in virtual time.
 	Transcript answers.Transcript
 }
 
-// Find returns the violation with a signature, or nil.
-func (r *Result) Find(s failure.Signature) *Violation {
-	if i := slices.IndexFunc(r.Violations, func(v *Violation) bool { return v.Signature() == s }); i >= 0 {
-		return r.Violations[i]
-	}
-	return nil
-}
-
 // CouldShow reports whether the run got far enough for a violation. For a crash, it is enough that all steps ran, even if a non-fatal check then
 // ended the run.
-func (r *Result) CouldShow(v *Violation) bool {
+func (r *Result) CouldShow(v *record.Violation) bool {
 	if r.Complete || r.Find(v.Signature()) != nil {
 		return true
 	}
-	return v.Check == Crash && r.Stepped && !slices.ContainsFunc(r.Violations, (*Violation).Fatal)
+	return v.Check == record.Crash && r.Stepped && !slices.ContainsFunc(r.Violations, (*record.Violation).Fatal)
 }
 
-func (r *Result) add(v *Violation) {
+func (r *Result) add(v *record.Violation) {
 	if v != nil && r.Find(v.Signature()) == nil {
 		r.Violations = append(r.Violations, v)
 	}
 }
 
 // record records the result of a check, which is nil if it has passed. Once the run is canceled, its nodes are killed, and no check means anything.
-func (r *run) record(v *Violation) {
-	if r.ctx.Err() != nil || v != nil && r.leavesOut(v.Check.Ability()) {
+func (r *run) record(v *record.Violation) {
+	if r.ctx.Err() != nil || v != nil && r.leavesOut(ToCheck(v.Check)) {
 		return
 	}
 	if r.add(v); v == nil {
@@ -174,12 +90,12 @@ type Options struct {
 	Fresh bool
 	// Spares is how many more such clusters to have ready, because forming one takes seconds.
 	Spares int
-	// Patience replaces [Patience] unless it is zero. With less, a violation that is [Violation].Waited proves nothing.
+	// Patience replaces [Patience] unless it is zero. With less, a violation that is [record.Violation].Waited proves nothing.
 	Patience time.Duration
 	// Limit, unless it is zero, is the time after which the run is abandoned without an error.
 	Limit time.Duration
 	// Only, if not empty, is the check whose failure is being reproduced. Once it has failed, the slow checks are skipped.
-	Only Check
+	Only record.Check
 	// Transcribe asks for [Result].Transcript. Until, unless it is zero, then ends the run after that step.
 	Transcribe bool
 	Until      int
@@ -261,7 +177,7 @@ func (c *cluster) conclude(res *Result, err error) error {
 	if errors.Is(err, errCutShort) {
 		err = nil
 	}
-	v, ended := errors.AsType[*Violation](err)
+	v, ended := errors.AsType[*record.Violation](err)
 	c.spent = c.spent || err != nil
 	if crashed := c.crashed(); crashed != nil || ended {
 		res.add(cmp.Or(crashed, v)) // a crash explains why the other nodes do not converge

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
@@ -56,14 +57,13 @@ const startDelay = 2 * time.Second
 func (c *cluster) settle() (*layout, error) {
 	l, pending, err := c.converge(c.patience + startDelay)
 	if err == nil && pending != nil {
-		pending.Waited = true
-		return nil, pending
+		return nil, pending.AsTimeout()
 	}
 	return l, err
 }
 
 // converge is settle with a given timeout. pending is the condition that was still unmet when it expired.
-func (c *cluster) converge(within time.Duration) (l *layout, pending *Violation, err error) {
+func (c *cluster) converge(within time.Duration) (l *layout, pending *record.Violation, err error) {
 	if err := c.each((*node).wake); err != nil {
 		return nil, nil, err
 	}
@@ -80,7 +80,7 @@ func (c *cluster) converge(within time.Duration) (l *layout, pending *Violation,
 }
 
 // agreement returns the layout, or else what the nodes disagree on.
-func (c *cluster) agreement() (l *layout, pending *Violation, err error) {
+func (c *cluster) agreement() (l *layout, pending *record.Violation, err error) {
 	first := c.nodes[0]
 	l = &layout{owner: first, home: first, away: first, shards: c.setup.Shards(), tops: []*node{first}, masters: map[*node]*node{}}
 	for _, n := range c.nodes {
@@ -92,13 +92,13 @@ func (c *cluster) agreement() (l *layout, pending *Violation, err error) {
 		if len(c.nodes) > 1 {
 			view := c.viewOf(n, client.Listing(replies[1]), l)
 			if slices.Contains(view, nil) || n != first && !slices.Equal(view, append([]*node{l.owner}, l.tops...)) {
-				return nil, violated(Converges, "the nodes disagree on who serves a slot", "%s says\n%s", n.role, replies[1].Str), nil
+				return nil, record.Violated(record.Converges, "the nodes disagree on who serves a slot", "%s says\n%s", n.role, replies[1].Str), nil
 			}
 			l.owner, l.tops = view[0], view[1:]
 			l.home, l.away = l.tops[0], l.tops[len(l.tops)-1]
 		}
 		if got := replies[0]; got.IsError() && !isRedirect(got) {
-			return nil, violated(Converges, "a node does not serve keys", "%s answers %s", n.role, got.Str), nil
+			return nil, record.Violated(record.Converges, "a node does not serve keys", "%s answers %s", n.role, got.Str), nil
 		}
 	}
 	return l, nil, nil
@@ -127,7 +127,7 @@ func (c *cluster) viewOf(n *node, text string, l *layout) []*node {
 }
 
 // lag returns a violation for the first replica that has not caught up with its master. A server that reports neither link nor offset never lags.
-func (c *cluster) lag(l *layout) (pending *Violation, err error) {
+func (c *cluster) lag(l *layout) (pending *record.Violation, err error) {
 	for _, n := range c.nodes {
 		if l.masters[n] == nil {
 			continue
@@ -141,9 +141,9 @@ func (c *cluster) lag(l *layout) (pending *Violation, err error) {
 		case err != nil:
 			return nil, err
 		case own["master_link_status"] == "down":
-			return violated(Converges, "a replica does not synchronize", "the link of %s stays down", n.role), nil
+			return record.Violated(record.Converges, "a replica does not synchronize", "the link of %s stays down", n.role), nil
 		case own[offset] != ahead[offset]:
-			return violated(Converges, "a replica is not at its master's offset", "%s is at %s, and %s at %s",
+			return record.Violated(record.Converges, "a replica is not at its master's offset", "%s is at %s, and %s at %s",
 				n.role, own[offset], l.masters[n].role, ahead[offset]), nil
 		}
 	}

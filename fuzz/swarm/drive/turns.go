@@ -68,16 +68,7 @@ func (s *Server) Probeable(ctx context.Context, report func(*Result)) *virtual.B
 		case res.Violations == nil:
 			return "", errors.New("a simple trace ends early there")
 		}
-		v := res.Violations[0]
-		if at := slices.IndexFunc(res.Violations, func(v *Violation) bool { return v.Check == Crash || v.Signature().Halts() }); at >= 0 {
-			v = res.Violations[at]
-		}
-		failed := &virtual.InputError{Reason: "a simple trace fails there: " + v.Cause, Signature: v.Signature(), Logs: map[string]string{}}
-		failed.Report = func() { report(res) }
-		for role, log := range res.Logs {
-			failed.Logs[string(role)] = log
-		}
-		return "", failed
+		return "", virtual.FailedInput("a simple trace", res.Violations, res.Logs, func() { report(res) })
 	}
 	return b
 }

@@ -3,11 +3,11 @@ package drive
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/observe/dataset"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
@@ -24,14 +24,14 @@ func (r *run) verify() error {
 	}
 	r.awaitElections()
 	checks := []func() error{r.checkClients, r.completeMigrations, r.checkData, r.checkStream, r.checkCounter}
-	quick := len(checks) // two of them belong to one [Check]
+	quick := len(checks) // two of them belong to one check
 	for _, s := range r.Trace.Steps {
 		if s.Verb == trace.Check {
 			checks = append(checks, func() error { return r.checkAfter(s.Args[0]) })
 		}
 	}
 	for i, check := range checks {
-		if i >= quick && slices.ContainsFunc(r.Violations, func(v *Violation) bool { return v.Check == r.options.Only }) {
+		if i >= quick && r.Of(r.options.Only) != nil {
 			break
 		}
 		if err := check(); errors.Is(err, errTooLarge) || errors.Is(err, errStaysOpen) {
@@ -59,7 +59,7 @@ const twoTicks = 220
 // verifySurvival lets the nodes' timers fire, and asks each node for its view.
 func (r *run) verifySurvival() error {
 	r.spent = true
-	r.Facts.Add(outcome.NotPromised, len([]Check{Clients, Converges, Replicas, Placement, Durable}))
+	r.Facts.Add(outcome.NotPromised, len([]record.Check{record.Clients, record.Converges, record.Replicas, record.Placement, record.LostWrites}))
 	if err := r.step(&trace.Step{Verb: trace.Sleep, N: twoTicks}); err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ var clientCounts = strings.Fields(`blocked_clients watching_clients pubsub_clien
 	total_blocking_keys total_blocking_keys_on_nokey pubsub_channels pubsub_patterns pubsubshard_channels tracking_total_prefixes`)
 
 // lasting polls look until it finds no violation or the time is up, and records the last result.
-func (r *run) lasting(within time.Duration, look func() (*Violation, error)) (v *Violation, err error) {
+func (r *run) lasting(within time.Duration, look func() (*record.Violation, error)) (v *record.Violation, err error) {
 	if _, err = r.poll(within, func() (_ bool, err error) {
 		v, err = look()
 		return v == nil, err
@@ -85,17 +85,15 @@ func (r *run) lasting(within time.Duration, look func() (*Violation, error)) (v 
 }
 
 func (r *run) checkClients() error {
-	if r.leavesOut(Clients.Ability()) {
+	if r.leavesOut(ToCheck(record.Clients)) {
 		return nil
 	}
 	return r.each(func(n *node) error {
-		v, err := r.lasting(r.patience, func() (*Violation, error) {
+		v, err := r.lasting(r.patience, func() (*record.Violation, error) {
 			info, err := n.info("clients", "stats")
 			for _, field := range clientCounts {
 				if isPositive(info[field]) {
-					v := violated(Clients, field+" does not return to zero", "it is %s on %s after all clients have left", info[field], n.role)
-					v.Waited = true
-					return v, nil
+					return record.Violated(record.Clients, field+" does not return to zero", "it is %s on %s after all clients have left", info[field], n.role).AsTimeout(), nil
 				}
 			}
 			return nil, err
@@ -152,7 +150,7 @@ func (r *run) checkData() error {
 		return err
 	}
 	skipped := 0
-	_, err := r.lasting(r.steadyFor(), func() (v *Violation, err error) {
+	_, err := r.lasting(r.steadyFor(), func() (v *record.Violation, err error) {
 		if r.layout, err = r.settle(); err != nil {
 			return nil, err
 		}
@@ -172,8 +170,8 @@ func (r *run) checkData() error {
 			if m := r.layout.masters[n]; m != nil {
 				d, unequal := dataset.Compare(data[m], data[n], 0)
 				if skipped += d.Skipped; unequal {
-					return &Violation{
-						Check: Replicas, Cause: "a replica differs from its master in " + d.Aspect, Aspect: d.Aspect, Key: d.Key,
+					return &record.Violation{
+						Check: record.Replicas, Cause: "a replica differs from its master in " + d.Aspect, Aspect: d.Aspect, Key: d.Key,
 						Detail: d.Text(string(m.role), string(n.role)),
 					}, nil
 				}
@@ -217,7 +215,7 @@ func (r *run) checkStream() error {
 		switch count := info["unexpected_error_replies"]; {
 		case isPositive(count):
 			r.spent = true
-			r.record(violated(Replicas, "a replica fails on a command from its master", "%s counts %s errors\n%s", n.role, count, refusedStream.FindString(n.Log())))
+			r.record(record.Violated(record.Replicas, "a replica fails on a command from its master", "%s counts %s errors\n%s", n.role, count, refusedStream.FindString(n.Log())))
 		case count != "":
 			r.record(nil)
 		}
@@ -236,24 +234,23 @@ func (r *run) read(n *node) (dataset.Data, error) {
 }
 
 // misplaced returns a violation if a node has a key of the other shard. Some servers only count such keys, and do not list them.
-func (r *run) misplaced(n *node) (*Violation, error) {
-	if !r.setup.Has(trace.Other) || !n.server.Has("keys") || r.leavesOut(Placement.Ability()) {
+func (r *run) misplaced(n *node) (*record.Violation, error) {
+	if !r.setup.Has(trace.Other) || !n.server.Has("keys") || r.leavesOut(ToCheck(record.Placement)) {
 		return nil, nil
 	}
 	replies, err := n.ask([]string{"KEYS", "*"}, []string{"INFO", "keyspace"})
 	if err != nil || replies[0].IsError() {
 		return nil, err
 	}
-	const cause = "a node has a key outside its slots"
 	listed := replies[0].Elems
 	for _, key := range listed {
 		if owner := r.layout.ownerOf(slot.Of(key.Str)); owner != r.layout.top(n) {
-			return violated(Placement, cause, "%s has %q, and %s serves its slot", n.role, key.Str, owner.role), nil
+			return record.Violated(record.Placement, record.MisplacedKey, "%s has %q, and %s serves its slot", n.role, key.Str, owner.role), nil
 		}
 	}
 	var keys, expiring int
 	if _, err := fmt.Sscanf(state.ParseInfo(replies[1])["db0"], "keys=%d,expires=%d", &keys, &expiring); err == nil && keys-expiring > len(listed) {
-		v := violated(Placement, cause, "%s counts %d keys, and lists %d", n.role, keys, len(listed))
+		v := record.Violated(record.Placement, record.MisplacedKey, "%s counts %d keys, and lists %d", n.role, keys, len(listed))
 		v.Waited = r.elects // see awaitTrim
 		return v, nil
 	}
@@ -273,12 +270,12 @@ func (r *run) checkCounter() error {
 		r.Facts.Add(outcome.NotPromised, 1)
 		return nil
 	}
-	_, err := r.lasting(r.steadyFor(), func() (*Violation, error) {
+	_, err := r.lasting(r.steadyFor(), func() (*record.Violation, error) {
 		reply, err := r.layout.owner.do("GET", trace.Counter)
 		if n, _ := strconv.Atoi(string(reply.Str)); err != nil || n >= acknowledged {
 			return nil, err
 		}
-		v := violated(Durable, "an acknowledged write is lost", "%d increments were acknowledged, and %s has %q", acknowledged, r.layout.owner.role, reply.Str)
+		v := record.Violated(record.LostWrites, "an acknowledged write is lost", "%d increments were acknowledged, and %s has %q", acknowledged, r.layout.owner.role, reply.Str)
 		r.layout, err = r.settle()
 		return v, err
 	})
@@ -297,7 +294,7 @@ func (r *run) checkLeaks() {
 		}
 		leaks := crash.Leaks(n.Log())
 		for _, leak := range leaks {
-			v := n.violated(Logged, leak.Key(), "%s\n%s", n.role, leak.Excerpt())
+			v := n.violated(record.Logged, leak.Key(), "%s\n%s", n.role, leak.Excerpt())
 			v.Located = true
 			r.add(v)
 		}

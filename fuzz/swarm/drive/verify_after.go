@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/observe/dataset"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
@@ -17,9 +18,9 @@ func (r *run) checkAfter(operation string) error {
 	if err != nil {
 		return err
 	}
-	check, do := Restarts, r.load
+	check, do := record.Restarts, r.load
 	if operation == trace.AfterHandover || operation == trace.AfterMigration {
-		check, do = Migrates, r.move
+		check, do = record.Migrates, r.move
 	}
 	what, err := do(operation)
 	if errors.Is(err, errLeftOut) {
@@ -36,7 +37,7 @@ func (r *run) checkAfter(operation string) error {
 	if err != nil {
 		return err
 	}
-	if check == Migrates {
+	if check == record.Migrates {
 		before, after = before.WithPrefix(trace.HotTag), after.WithPrefix(trace.HotTag)
 	}
 	var slack time.Duration
@@ -45,7 +46,7 @@ func (r *run) checkAfter(operation string) error {
 	}
 	d, unequal := dataset.Compare(before, after, slack)
 	if r.Facts.Add(outcome.Timers, d.Skipped); unequal {
-		r.add(&Violation{Check: check, Cause: what + " changes " + d.Aspect, Aspect: d.Aspect, Key: d.Key, Detail: d.Text("before", "after")})
+		r.add(&record.Violation{Check: check, Cause: what + " changes " + d.Aspect, Aspect: d.Aspect, Key: d.Key, Detail: d.Text("before", "after")})
 		return nil
 	}
 	if r.record(nil); operation == trace.AfterReload || r.Violations != nil {
@@ -82,7 +83,7 @@ func (r *run) load(operation string) (what string, err error) {
 		reply, err := n.do("DEBUG", reload)
 		if reply.IsError() {
 			r.Refusal = "DEBUG " + reload + ": " + string(reply.Str)
-			return "", violated(Restarts, what+" fails", "%s: %s", n.role, reply.Str)
+			return "", record.Violated(record.Restarts, what+" fails", "%s: %s", n.role, reply.Str)
 		}
 		return what, err
 	}
@@ -101,9 +102,7 @@ func (r *run) load(operation string) (what string, err error) {
 	if down, err := r.poll(r.patience, func() (bool, error) { return n.down(), nil }); down || err != nil {
 		return what, err
 	}
-	v := violated(Restarts, "a node does not shut down", "%s still runs", n.role)
-	v.Waited = true
-	return "", v
+	return "", record.Violated(record.Restarts, "a node does not shut down", "%s still runs", n.role).AsTimeout()
 }
 
 // move migrates the hot slot. what names the method, and is empty if the cluster cannot migrate.
@@ -129,5 +128,5 @@ func (r *run) move(operation string) (what string, err error) {
 		r.Refusal = refusal
 		return "", errStaysOpen
 	}
-	return "", violated(Migrates, safetext.Fold(refusal), "from %s to %s", r.layout.owner.role, r.layout.peer().role)
+	return "", record.Violated(record.Migrates, safetext.Fold(refusal), "from %s to %s", r.layout.owner.role, r.layout.peer().role)
 }

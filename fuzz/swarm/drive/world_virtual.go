@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/effort"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/virtual"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
@@ -55,21 +56,14 @@ func (s *Server) virtualConfig(ctx context.Context, seed uint64, patience time.D
 }
 
 // halted returns the violation of a server that has stopped in virtual time. err is the cause with which the world has ended, or a timeout in it.
-func (c *cluster) halted(err error, o Options) *Violation {
+func (c *cluster) halted(err error, o Options) *record.Violation {
 	var sought failure.Signature
 	if o.Patience == 0 { // a reduction must not slip from one to the other
-		sought = (&Violation{Check: o.Only}).Signature()
+		sought = (&record.Violation{Check: o.Only}).Signature()
 	}
-	v := &Violation{Check: Turns, Cause: "a node stalls in virtual time", Detail: err.Error(), Waited: true}
-	if !virtual.IsHang(err, sought) {
-		return v
-	}
-	v.Check, v.Cause = Hang, "a node does not answer"
-	if stall, ok := errors.AsType[*virtual.StallError](err); ok {
-		if at := slices.IndexFunc(c.nodes, func(n *node) bool { return n.control == stall.Node }); at >= 0 {
-			v = c.nodes[at].violated(Hang, v.Cause, "%s does not end its turn", c.nodes[at].role)
-		}
-		v.Waited, v.Loops = true, stall.Loops
+	v := virtual.Halted(err, sought)
+	if stall, ok := errors.AsType[*virtual.StallError](err); ok && v.Check == record.Hang {
+		v.OfReference = slices.ContainsFunc(c.nodes, func(n *node) bool { return n.control == stall.Node && n.server != c.server })
 	}
 	return v
 }
@@ -102,11 +96,11 @@ func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Opt
 		err, res.Stepped, res.Complete = cause, false, false
 	}
 	for i, v := range res.Violations {
-		if v.Check == Hang {
+		if v.Check == record.Hang {
 			res.Violations[i] = c.halted(v, o)
 		}
 	}
-	if v, ok := errors.AsType[*Violation](err); ok && v.Check == Hang || errors.Is(err, virtual.ErrStalled) {
+	if v, ok := errors.AsType[*record.Violation](err); ok && v.Check == record.Hang || errors.Is(err, virtual.ErrStalled) {
 		err = c.halted(err, o)
 	}
 	err = c.conclude(res, err)

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
@@ -21,24 +22,24 @@ import (
 )
 
 // expectations says what each check demands.
-var expectations = map[drive.Check]string{
-	drive.Crash:     "Every node keeps running.",
-	drive.Hang:      "Every node keeps answering.",
-	drive.Turns:     "Every node keeps answering in virtual time, as those of the reference do.",
-	drive.Logged:    "No node logs a sanitizer's report.",
-	drive.Replies:   "Each request gets exactly one well-formed reply. At the end, blocked clients are released with CLIENT UNBLOCK.",
-	drive.Blocked:   "A blocked client is served once its key is ready.",
-	drive.Clients:   "INFO counts no client after all have disconnected.",
-	drive.Converges: "The nodes agree on who serves each slot, and each replica catches up.",
-	drive.Replicas:  "Once it has caught up, a replica has the same data as its master.",
-	drive.Restarts:  "A node loads the data that it had before.",
-	drive.Migrates:  "The new owner of the slot has the data that the old one had.",
-	drive.Placement: "A node has only keys of its own slots.",
-	drive.Durable:   "Every acknowledged write is still there.",
+var expectations = map[record.Check]string{
+	record.Crash:      "Every node keeps running.",
+	record.Hang:       "Every node keeps answering.",
+	record.Turns:      "Every node keeps answering in virtual time, as those of the reference do.",
+	record.Logged:     "No node logs a sanitizer's report.",
+	record.Replies:    "Each request gets exactly one well-formed reply. At the end, blocked clients are released with CLIENT UNBLOCK.",
+	record.Blocked:    "A blocked client is served once its key is ready.",
+	record.Clients:    "INFO counts no client after all have disconnected.",
+	record.Converges:  "The nodes agree on who serves each slot, and each replica catches up.",
+	record.Replicas:   "Once it has caught up, a replica has the same data as its master.",
+	record.Restarts:   "A node loads the data that it had before.",
+	record.Migrates:   "The new owner of the slot has the data that the old one had.",
+	record.Placement:  "A node has only keys of its own slots.",
+	record.LostWrites: "Every acknowledged write is still there.",
 }
 
 // Page describes a run with a violation.
-func Page(res *drive.Result, v *drive.Violation, s *drive.Server) *bugpage.Page {
+func Page(res *drive.Result, v *record.Violation, s *drive.Server) *bugpage.Page {
 	detail, more, _ := strings.Cut(v.Detail, "\n")
 	p := &bugpage.Page{
 		Setup: setupOf(&res.Trace.Setup), Arguments: bugpage.JoinArguments(bugpage.ArgumentsOf(s.Driver.Identity())), Steps: transcript(res),

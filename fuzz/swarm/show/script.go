@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
@@ -15,15 +16,15 @@ import (
 )
 
 // endings has the call that looks for a violation of each check, once the clients have left.
-var endings = map[drive.Check]string{
-	drive.Clients: "check_clients()", drive.Converges: "settle()", drive.Replicas: "check_replicas()", drive.Placement: "check_placement()",
-	drive.Durable: "check_counter()", drive.Crash: "check_alive()", drive.Hang: "check_alive()", drive.Logged: "check_logs()",
+var endings = map[record.Check]string{
+	record.Clients: "check_clients()", record.Converges: "settle()", record.Replicas: "check_replicas()", record.Placement: "check_placement()",
+	record.LostWrites: "check_counter()", record.Crash: "check_alive()", record.Hang: "check_alive()", record.Logged: "check_logs()",
 }
 
 // Script returns a program that shows a violation with only the server's binary, in at most the given number of attempts. It is nil for a cluster
 // that needs more: certificates, a second build, the user's hook, or virtual time.
-func Script(t *trace.Trace, v *drive.Violation, s *drive.Server, attempts int) []byte {
-	if !t.IsPlain() || s.Hook != "" || v.Check == drive.Turns {
+func Script(t *trace.Trace, v *record.Violation, s *drive.Server, attempts int) []byte {
+	if !t.IsPlain() || s.Hook != "" || v.Check == record.Turns {
 		return nil
 	}
 	p := &program{trace: t, server: s, calls: map[string][][]string{}}
@@ -137,15 +138,15 @@ func (p *program) step(n trace.Role, s *trace.Step) {
 }
 
 // end does what the harness does after the last step, as far as the violation may need it.
-func (p *program) end(v *drive.Violation) {
+func (p *program) end(v *record.Violation) {
 	steps := p.trace.Steps
 	if slices.ContainsFunc(steps, mayStopANode) {
 		p.add("revive()")
 	}
-	if v.Check == drive.Blocked {
+	if v.Check == record.Blocked {
 		p.add("check_blocked()")
 	}
-	if v.Check == drive.Replies {
+	if v.Check == record.Replies {
 		p.add("check_replies()")
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
@@ -12,7 +13,7 @@ import (
 
 // suspects lists the steps of a long trace at which a violation shows, with their numbers. These are the request that a server has not survived or
 // not answered, or else the last steps that name the key whose copies differ.
-func suspects(res *drive.Result, v *drive.Violation) string {
+func suspects(res *drive.Result, v *record.Violation) string {
 	failing := []int{res.FailingStep(v)}
 	for _, c := range res.Clients {
 		if c.Waiting > 0 && c.Waiting <= len(res.Trace.Steps) && strings.HasPrefix(v.Detail, res.Trace.Steps[c.Waiting-1].Actor()) {

@@ -139,6 +139,7 @@ func (b *Bug) parseRecord(file string, text []byte) (first error) {
 			first = fmt.Errorf("%s:%d: %.40q: %w", file, i+1, line, err)
 		}
 	}
+	b.upgrade()
 	if !begun && first == nil {
 		return fmt.Errorf("%s: the record is empty; it begins with the line %q", file, formatLine)
 	}

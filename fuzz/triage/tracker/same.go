@@ -39,7 +39,7 @@ func failsAlike(known, found *Bug) bool {
 		return known.HasStackOf(found.Signature)
 	case known.Kind != found.Kind:
 		return false
-	case known.Kind == Schedule && namesRule(known.Signature):
+	case known.Kind == Schedule && record.CheckOf(known.Signature).IsRule():
 		return known.Signature == found.Signature
 	case bytes.Equal(known.Text, found.Text):
 		return known.check() == found.check()
@@ -47,12 +47,6 @@ func failsAlike(known, found *Bug) bool {
 		return known.Kind == Case && known.symptom() == found.symptom() && known.culprit() == found.culprit() // a case ends at it
 	}
 	return known.generalSymptom() == found.generalSymptom() && (!known.IsSmall() || known.culprit() == found.culprit())
-}
-
-// namesRule reports whether a failure is a broken rule of the cluster protocol, which all kinds of fault can bring to light.
-func namesRule(s failure.Signature) bool {
-	check, _, _ := strings.Cut(string(s), ": ")
-	return record.Check(check).IsRule()
 }
 
 // HasStackOf reports whether a failure has the stack of a known bug.

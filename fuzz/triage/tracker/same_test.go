@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 )
 
@@ -50,6 +51,25 @@ func TestSame(t *testing.T) {
 	} {
 		if Same(row.known, row.found) != row.same {
 			t.Errorf("%s: want %v", name, row.same)
+		}
+	}
+}
+
+func TestSchedulesThatWereStoredUnderFormerNames(t *testing.T) {
+	for former, tc := range map[string]struct {
+		now    *record.Violation
+		effect string
+	}{
+		"placement: a node keeps a key of a slot that it does not own": {record.Violated(record.Placement, record.MisplacedKey, ""), "broken check"},
+		"votes: a master votes twice in one epoch":                     {record.Violated(record.Votes, "a master votes twice in one epoch", ""), "broken check"},
+		"hang: a node stops answering":                                 {record.Violated(record.Hang, record.NoAnswer, ""), "hang"},
+	} {
+		cause := string(tc.now.Check.Kind(false)) + " cluster "
+		found := &Bug{Cause: cause + tc.now.Name(), Signature: tc.now.Signature(), Reproducer: Reproducer{Kind: Schedule, Text: []byte("another")}}
+		known := &Bug{Reproducer: Reproducer{Kind: Schedule}}
+		err := known.parseRecord("", []byte("bug 2\ncause: "+cause+former+"\nsignature: "+former))
+		if err != nil || known.Signature != found.Signature || !Same(known, found) || !known.IsShownBy(found) || effects[found.effect()] != tc.effect {
+			t.Errorf("%s is read as %q, %q, a %s: %v", former, known.Cause, known.Signature, effects[known.effect()], err)
 		}
 	}
 }

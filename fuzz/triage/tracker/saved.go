@@ -10,7 +10,9 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fixtures"
+	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
@@ -73,6 +75,18 @@ func readFindingIn(dir string) (f finding, ok bool) {
 func (b *Bug) readFinding(dir string) {
 	if f, ok := readFindingIn(dir); ok {
 		b.ID, b.Cause, b.Signature = f.ID, strings.Replace(f.Cause, " unconfirmed ", " ", 1), cmp.Or(b.Signature, f.Signature)
+		b.upgrade()
+	}
+}
+
+// ofSchedule matches the former signature of a failure in fuzz cluster: a check and a cause.
+var ofSchedule = lazyre.New(`^([a-z-]+): (.*)`)
+
+// upgrade gives a stored bug its present names.
+func (b *Bug) upgrade() {
+	b.Cause = causekey.Stored(b.Cause)
+	if m := ofSchedule.FindStringSubmatch(causekey.Stored(string(b.Signature))); m != nil && b.Kind == Schedule {
+		b.Signature = record.Violated(record.Check(m[1]), m[2], "").Signature()
 	}
 }
 

@@ -60,6 +60,15 @@ const (
 	InReference = " in the reference"
 )
 
+// formerNames has the names that fuzz cluster once had for causes that the swarm reports too.
+var formerNames = strings.NewReplacer(
+	": a node keeps a key of a slot that it does not own", ": a node has a key outside its slots",
+	"hang: a node stops answering", "hang: a node does not answer",
+)
+
+// Stored returns the key that a text from a file stands for.
+func Stored(text string) string { return formerNames.Replace(text) }
+
 // Fatal reports whether a kind is a crash or a hang of the target, which nothing accepts.
 func Fatal(kind string) bool { return kind == TargetCrash || kind == TargetHang }
 

@@ -203,8 +203,8 @@ func (s Signature) Ended() bool { return s.is(crashed) }
 // OfProcess reports whether a failure shows without any check of a server's data or state.
 func (s Signature) OfProcess() bool { return s.Crashed() || s.Leaks() || s.Refuses() || s == Hang }
 
-// Halts reports whether a server is alive and does not go on. The hangs in fuzz cluster add a cause to [Hang].
-func (s Signature) Halts() bool { return s == Hang || s == Stall || s.is(Hang+": ") }
+// Halts reports whether a server is alive and does not go on.
+func (s Signature) Halts() bool { return s == Hang || s == Stall }
 
 // vague matches a hang, and a crash without a report.
 var vague = lazyre.New(`^(hang|crash (signal: [a-z ]+|exit status \d+|the server ended))$`)
