@@ -1,7 +1,7 @@
-// Package leaks is the engine of `slotdiff fuzz leaks`, which tests the bundled node inside this process. Package
-// leakcheck sends the packets.
+// Package leaks is the engine of `slotdiff fuzz leaks`. It sends the solo episodes of package busgen to the bundled node inside this process, and
+// samples the process's resources. The node must not panic, send an invalid packet or leak. Whether its answers are right is left to package bus.
 //
-// Invariant: no baseline accepts a leak.
+// Invariant: the node is reset before each sample, so any growth from sample to sample is a leak. No baseline accepts one.
 package leaks
 
 import (
@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/leaks/leakcheck"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -41,12 +40,11 @@ func (*Engine) CountsSeeds() {}
 
 // Episode implements [campaign.Engine].
 func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats, found []triage.Candidate, err error) {
-	l, run := &leak{Engine: *e, seed: seed}, leakcheck.InProcess
+	l, run := &leak{Engine: *e, seed: seed}, e.inProcess
 	if e.Socket {
-		run = leakcheck.Socket
+		run = e.overSocket
 	}
-	show := func(s leakcheck.Sample) { fmt.Fprintln(e.Progress, s) }
-	l.samples, l.err = run(ctx, leakcheck.Options{Seed: seed, Packets: e.Packets, Sampled: show})
+	l.samples, l.err = run(ctx, seed)
 	if n := len(l.samples); n > 0 {
 		stats.Packets = l.samples[n-1].Packets
 	}
@@ -54,7 +52,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 		return stats, nil, ctx.Err()
 	}
 	if l.err == nil {
-		l.err = leakcheck.Flat(l.samples)
+		l.err = flat(l.samples)
 	}
 	if l.err != nil {
 		found = append(found, triage.Candidate{Subject: l})
@@ -66,7 +64,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 type leak struct {
 	Engine
 	seed    uint64
-	samples []leakcheck.Sample
+	samples []sample
 	err     error
 }
 

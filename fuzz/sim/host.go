@@ -179,9 +179,6 @@ func (h *host) sendAll(sends []cluster.Send) {
 		s.stats.Frames++
 		s.fault.rewrite(h, last.bytes)
 		s.checkFrame(h, e, last.bytes)
-		if s.opt.Tap != nil {
-			s.opt.Tap(Host(h.index), last.bytes)
-		}
 		s.fault.onAsked(h, e, last.bytes)
 		times := s.fault.onSend(h, last.bytes)
 		for range times {

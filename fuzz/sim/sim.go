@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bytes"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -17,8 +16,6 @@ type Options struct {
 	Trace io.Writer
 	// Log adds the cores' log records to the trace.
 	Log bool
-	// Tap is called with every frame that a host sends, and must not keep the bytes. It may be nil.
-	Tap func(from Host, frame []byte)
 	// Plant is the fault to inject. It is empty for none.
 	Plant Fault
 }
@@ -103,9 +100,6 @@ func (s *Sim) Stats() Stats {
 	st.Millis = s.now
 	return st
 }
-
-// File returns the nodes.conf of a host, or nil if it has none.
-func (s *Sim) File(h Host) []byte { return bytes.Clone(s.hosts[h].disk.cached) }
 
 // Advance lets span milliseconds of virtual time pass. The error is a [*Broken].
 func (s *Sim) Advance(span int64) error {

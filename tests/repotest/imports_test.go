@@ -157,7 +157,7 @@ var importRules = []importRule{
 		Reason: "the fuzzer meets the node over the wire, and knows servers by oracle's interfaces only",
 	},
 	{
-		From: []string{"fuzz/leaks/leakcheck"}, Never: drivers("harness/runner", "github.com/spf13/cobra", "testing"), NotDirectly: []string{module + "/oracle"},
+		From: []string{"fuzz/leaks"}, Never: drivers("github.com/spf13/cobra", "testing"), NotDirectly: []string{module + "/harness/runner"},
 		Reason: "garbage has no right answers: real Redis and cases are asked elsewhere",
 	},
 	{

@@ -32,7 +32,9 @@ const withFaults = "SLOTDIFF_WITH_FAULTS"
 // final state.
 func differs(e *Episode, fault int) string {
 	sound, faulty := newModel(new(guard.Progress)), newModel(new(guard.Progress))
-	sound.sent, faulty.sent = make([]uint64, 0, 16), make([]uint64, 0, 16)
+	var sent [2][]byte
+	sound.tap = func(frame []byte) { sent[0] = append(sent[0], frame...) }
+	faulty.tap = func(frame []byte) { sent[1] = append(sent[1], frame...) }
 	both := func(f func(*model) effect) string {
 		a := f(sound)
 		planted.Chosen = fault
@@ -63,10 +65,10 @@ func differs(e *Episode, fault int) string {
 			}
 			return eff
 		})
-		if note == "" && !slices.Equal(sound.sent, faulty.sent) {
+		if note == "" && !slices.Equal(sent[0], sent[1]) {
 			note = "sent frames"
 		}
-		sound.sent, faulty.sent = sound.sent[:0], faulty.sent[:0]
+		sent[0], sent[1] = sent[0][:0], sent[1][:0]
 		if note != "" {
 			note = fmt.Sprintf("op %d: %s", i, note)
 		}

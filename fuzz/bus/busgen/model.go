@@ -2,7 +2,6 @@ package busgen
 
 import (
 	"fmt"
-	"hash/maphash"
 	"maps"
 	"math/rand/v2"
 	"net/netip"
@@ -33,8 +32,8 @@ type model struct {
 	failed   []cluster.LinkID
 	coverage Coverage
 	dialect  bus.Dialect
-	// sent collects digests of the outgoing frames, in order, unless it is nil.
-	sent []uint64
+	// tap, if not nil, gets each outgoing frame.
+	tap func(frame []byte)
 	// progress gets every input, so that a fault of the core or the codec has its bytes.
 	progress *guard.Progress
 }
@@ -64,8 +63,6 @@ type effect struct {
 	// see the old number.
 	resized bool
 }
-
-var digestSeed = maphash.MakeSeed()
 
 var localhost = netip.MustParseAddr("127.0.0.1")
 
@@ -97,15 +94,19 @@ func newModel(p *guard.Progress) *model {
 
 // meet starts every episode: the node meets the actors, which answer once and then stay silent.
 func (t *model) meet(actors []int) {
-	for _, a := range actors {
-		t.step(cluster.Admin{Request: cluster.Meet{IP: "127.0.0.1", Port: int64(ActorPort(a)), CPort: int64(ActorPort(a) + bus.PortIncrement)}})
-	}
-	t.settle()
+	t.dialActors(actors)
 	for _, a := range actors {
 		pong, ping := Handshake(a)
 		t.send(pong.Link, pong.Frame)
 		t.send(ping.Link, ping.Frame)
 	}
+}
+
+func (t *model) dialActors(actors []int) {
+	for _, a := range actors {
+		t.step(cluster.Admin{Request: cluster.Meet{IP: "127.0.0.1", Port: int64(ActorPort(a)), CPort: int64(ActorPort(a) + bus.PortIncrement)}})
+	}
+	t.settle()
 }
 
 // settle runs a tick and completes the node's dials to actors.
@@ -338,8 +339,8 @@ func (t *model) stepInto(ev cluster.Event, eff *effect) {
 	failed := t.failed
 	t.failed = nil
 	for _, s := range rd.Send {
-		if t.sent != nil {
-			t.sent = append(t.sent, maphash.Bytes(digestSeed, s.Frame))
+		if t.tap != nil {
+			t.tap(s.Frame)
 		}
 		t.coverage.send(bus.View(s.Frame).Type())
 		if l := t.byID[s.Link]; l != nil && l.open && isAnswer(l.name, s.Frame) {

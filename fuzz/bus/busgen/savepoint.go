@@ -50,7 +50,6 @@ func (t *model) clone() *model {
 	k.watch = t.watch.Clone()
 	k.coverage = Coverage{}
 	k.dials = maps.Clone(t.dials)
-	k.sent = slices.Clone(t.sent)
 	k.byID = map[cluster.LinkID]*modelLink{}
 	for i, l := range t.links {
 		if k.links[i] = nil; l != nil && l.open { // a closed link behaves like none
