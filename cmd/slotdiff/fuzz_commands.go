@@ -33,7 +33,7 @@ neither is fuzzed as one node that owns every slot.`,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&opts.Window, "window", commands.DefaultWindow, "maximum commands per window")
 			f.IntVar(&opts.Commands, "batch", commands.DefaultCommands, "commands per episode")
-			f.Var(f.Lookup("batch").Value, "commands", "") // the manual of v0.10.0 shows this name
+			f.Var(f.Lookup("batch").Value, "commands", "") // an earlier manual shows this name
 			hide(f, "commands")
 			f.StringSliceVar(&opts.Only, "only", nil, "run only these commands or command groups, such as stream")
 			f.IntVar(&opts.Large, "large", commands.DefaultLarge, "use sizes around 2^16 and 2^20 in one of `N` episodes (0: never)")

@@ -465,7 +465,7 @@ func TestOvertime(t *testing.T) {
 			o := options(t, quiet())
 			o.Execs, o.Duration = 0, duration
 			if sum := run(t, slowEngine{}, o); sum.TookMS != want.took.Milliseconds() || sum.ExitCode != want.code {
-				t.Errorf("--duration %v: exit code %d after %d ms", duration, sum.ExitCode, sum.TookMS)
+				t.Errorf("--max-time %v: exit code %d after %d ms", duration, sum.ExitCode, sum.TookMS)
 			}
 		})
 	}
