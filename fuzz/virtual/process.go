@@ -3,9 +3,12 @@ package virtual
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // This file gives turns to processes. preload/turn.c has the other end of the protocol.
@@ -90,6 +93,9 @@ const (
 // clockNoteLength is the length of the message with which a process says, during its turn, that it keeps reading a clock that stands still.
 const clockNoteLength = 1
 
+// packetNoteLength is the length of the message with which it shows a packet that it has sent: the receiver's port, and the header.
+const packetNoteLength = 2 + bus.HeaderLen
+
 // awaitReport reads the report with which a process ends its turn. If the process has ended, the length is not that of a report.
 func (w *World) awaitReport(p *process, report []byte) (length int, _ error) {
 	turn, sliceBegan := slowTurn{limit: w.config.TurnLimit}, time.Now()
@@ -98,12 +104,14 @@ func (w *World) awaitReport(p *process, report []byte) (length int, _ error) {
 		switch {
 		case length == clockNoteLength:
 			turn.readClock = turn.last
+		case length == packetNoteLength:
+			w.notePacket(p.node, binary.BigEndian.Uint16(report), report[2:])
 		case !errors.Is(err, unix.EAGAIN):
 			return length, nil
 		case w.ctx.Err() != nil:
 			return 0, w.ctx.Err()
 		}
-		if length == clockNoteLength && time.Since(sliceBegan) < realSlice {
+		if length > 0 && time.Since(sliceBegan) < realSlice {
 			continue
 		}
 		sliceBegan = time.Now()
@@ -111,6 +119,14 @@ func (w *World) awaitReport(p *process, report []byte) (length int, _ error) {
 		if stalls, loops := turn.ruling(); stalls {
 			return 0, &StallError{p.node, loops}
 		}
+	}
+}
+
+// notePacket keeps a packet for the tap, if it has gone to a node's bus port.
+func (w *World) notePacket(from *Node, port uint16, header []byte) {
+	at := slices.IndexFunc(w.nodes, func(n *Node) bool { return n.port != nil && n.port.Bus() == port })
+	if at >= 0 && w.config.Tap != nil {
+		w.sent = append(w.sent, Packet{from, w.nodes[at], slices.Clone(header)})
 	}
 }
 
@@ -124,13 +140,14 @@ func (w *World) giveTurn(p *process) {
 		grant[8], n.clockRuns = 1, false
 	}
 	_, _ = unix.Write(p.conn, grant[:]) // it fails if the process has ended, which the read notices
-	var report [8 * reportFields]byte
-	length, err := w.awaitReport(p, report[:])
+	report := w.message[:]
+	w.sent = w.sent[:0]
+	length, err := w.awaitReport(p, report)
 	if err != nil {
 		w.fail(err)
 		return
 	}
-	if length != len(report) {
+	if length != 8*reportFields {
 		p.node.noteExit(p)
 		return
 	}
@@ -138,6 +155,9 @@ func (w *World) giveTurn(p *process) {
 	w.advance(time.UnixMicro(field(reportNow)))
 	w.activity += int(field(reportProgressed))
 	p.deadline, p.wakers, p.seen = time.UnixMicro(field(reportDeadline)), field(reportWakers), w.activity
+	for _, packet := range w.sent {
+		w.config.Tap(packet)
+	}
 	for range field(reportForks) {
 		w.admit(p.node)
 	}

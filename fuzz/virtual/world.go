@@ -49,6 +49,9 @@ type Config struct {
 	ReadTimeout time.Duration
 	// Network is nil if the servers reach each other directly.
 	Network *Network
+	// Tap may be set if Network is nil. After each turn it gets the headers of the packets that the server has written to links that it has dialed.
+	// That changes nothing in the run.
+	Tap func(Packet)
 }
 
 // World is some servers, their clients and one clock. Only one goroutine and its tasks may use it.
@@ -79,9 +82,11 @@ type World struct {
 	unread bool
 	// ports and starts count the pairs of ports in use, and the starts of servers.
 	ports, starts int
-	// polled and ready are reused by each turn.
-	polled []unix.PollFd
-	ready  []*process
+	// These are reused by each turn.
+	message [packetNoteLength]byte
+	sent    []Packet
+	polled  []unix.PollFd
+	ready   []*process
 }
 
 // New returns a world without servers.

@@ -2,6 +2,7 @@ package check
 
 import (
 	"cmp"
+	"slices"
 	"sync"
 	"time"
 
@@ -158,6 +159,21 @@ func (b *Bus) Observe(ev relay.TraceEvent, punctual bool) *record.Violation {
 		return nil
 	}
 	return b.check(ev, punctual)
+}
+
+// Tapped checks the header of a packet that was delivered as soon as it was sent. Without gossip and views, that leaves the rules of votes and of
+// saved epochs. quorum is the majority of the masters.
+func (b *Bus) Tapped(ev relay.TraceEvent, quorum int) *record.Violation {
+	packet := bus.View(ev.Bytes)
+	b.mu.Lock()
+	asked := func(r *request) bool { return r.candidate == ev.From && r.epoch == packet.ConfigEpoch() }
+	wins := packet.Flags().Any(bus.FlagMaster) && packet.ConfigEpoch() > b.node(ev.From).announced && slices.ContainsFunc(b.requests, asked)
+	v := b.check(ev, false)
+	b.mu.Unlock()
+	if v == nil && wins {
+		return b.Win(ev.From, packet.ConfigEpoch(), quorum)
+	}
+	return v
 }
 
 // check applies the rules for a packet's type. b.mu is held.

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/cluster/check"
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
@@ -27,6 +28,8 @@ type cluster struct {
 	server *Server
 	world  world
 	nodes  []*node
+	// bus is nil in real time.
+	bus *check.Bus
 	manager
 	// ctx lasts as long as the cluster, and has its transport. cancel ends it.
 	ctx      context.Context

@@ -9,11 +9,15 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/slotdiff/slotdiff/fuzz/cluster/check"
 	"github.com/slotdiff/slotdiff/fuzz/input/effort"
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/virtual"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/peer/relay"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -27,6 +31,10 @@ func (w virtualWorld) start(n *node, spec oracle.NodeSpec) error {
 	started, err := w.Start(n.server.Driver, spec)
 	if err == nil {
 		n.Node, n.control = started.Started, started
+		n.cluster.bus.Skew(spec.Name) // a trace may pause any node
+		if housed, ok := n.Node.(oracle.Housed); ok && !n.server.Lacks.Has(feature.NodesConf) {
+			n.cluster.bus.Restarted(spec.Name, housed.Dir())
+		}
 	}
 	return err
 }
@@ -68,6 +76,31 @@ func (c *cluster) halted(err error, o Options) *record.Violation {
 	return v
 }
 
+// checksBus reports whether the votes and epochs of a trace are checked. An operator who reshapes the cluster may reset them.
+func (s *Server) checksBus(t *trace.Trace) bool {
+	return !s.Lacks.Has(feature.Bus) && !promisesOf(t, s.Catalog).reshaped
+}
+
+// checkPacket returns the rule of votes or epochs that a packet breaks, or nil.
+func (c *cluster) checkPacket(p virtual.Packet) *record.Violation {
+	from := slices.IndexFunc(c.nodes, func(n *node) bool { return n.control == p.From })
+	to := slices.IndexFunc(c.nodes, func(n *node) bool { return n.control == p.To })
+	if from < 0 || to < 0 { // it is still starting
+		return nil
+	}
+	sender := c.nodes[from]
+	ev := relay.TraceEvent{At: c.now(), From: string(sender.role), To: string(c.nodes[to].role), Bytes: p.Bytes}
+	v := c.bus.Tapped(ev, len(c.setup.Shards())/2+1)
+	if v == nil || !c.server.Can(ToCheck(v.Check)) {
+		return nil
+	}
+	if v.Resembles != "" { // Redis breaks that rule itself, for example during a busy script
+		return nil
+	}
+	v.OfReference = sender.server != c.server
+	return v
+}
+
 func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Options) (_ *Result, failed error) {
 	res := &Result{Trace: t.With(nil), Spent: true}
 	slots := rerunSlots
@@ -80,12 +113,17 @@ func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Opt
 	defer slots.Release(1)
 	_, end := effort.Begin(ctx)
 	defer end()
-	w, err := virtual.New(ctx, s.virtualConfig(ctx, t.Seed, cmp.Or(o.Patience, Patience)))
+	c := &cluster{setup: t.Setup, server: s, patience: Patience, spent: true}
+	config := s.virtualConfig(ctx, t.Seed, cmp.Or(o.Patience, Patience))
+	if s.checksBus(t) {
+		config.Tap = func(p virtual.Packet) { res.add(c.checkPacket(p)) }
+	}
+	w, err := virtual.New(ctx, config)
 	if err != nil {
 		return res, err
 	}
 	defer w.Close()
-	c := &cluster{setup: t.Setup, server: s, world: virtualWorld{w}, patience: Patience, spent: true}
+	c.world, c.bus = virtualWorld{w}, check.NewBus(clock.Of(w.Context()))
 	c.ctx, c.cancel = context.WithCancel(w.Context())
 	if err = c.form(reference); err == nil {
 		began := c.now()

@@ -35,6 +35,8 @@ var expectations = map[record.Check]string{
 	record.Restarts:   "A node loads the data that it had before.",
 	record.Migrates:   "The new owner of the slot has the data that the old one had.",
 	record.Placement:  "A node has only keys of its own slots.",
+	record.Votes:      "A master votes once in an epoch, and a replica needs the votes of a majority.",
+	record.Saved:      "A master saves a config epoch before it announces it.",
 	record.LostWrites: "Every acknowledged write is still there.",
 }
 

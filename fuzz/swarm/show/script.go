@@ -24,7 +24,7 @@ var endings = map[record.Check]string{
 // Script returns a program that shows a violation with only the server's binary, in at most the given number of attempts. It is nil for a cluster
 // that needs more: certificates, a second build, the user's hook, or virtual time.
 func Script(t *trace.Trace, v *record.Violation, s *drive.Server, attempts int) []byte {
-	if !t.IsPlain() || s.Hook != "" || v.Check == record.Turns {
+	if !t.IsPlain() || s.Hook != "" || v.Check == record.Turns || v.Check.IsRule() { // a script sees neither turns nor the bus
 		return nil
 	}
 	p := &program{trace: t, server: s, calls: map[string][][]string{}}

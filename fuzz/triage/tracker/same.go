@@ -37,10 +37,10 @@ func failsAlike(known, found *Bug) bool {
 	switch {
 	case known.Signature.HasStack() || found.Signature.HasStack():
 		return known.HasStackOf(found.Signature)
+	case known.Kind != Case && record.CheckOf(known.Signature).IsRule():
+		return known.Signature == found.Signature
 	case known.Kind != found.Kind:
 		return false
-	case known.Kind == Schedule && record.CheckOf(known.Signature).IsRule():
-		return known.Signature == found.Signature
 	case bytes.Equal(known.Text, found.Text):
 		return known.check() == found.check()
 	case known.IsSmall() != found.IsSmall(): // the guilty command of one is not known yet

@@ -125,8 +125,11 @@ static ssize_t write_without_blocking(int fd, const char *bytes, size_t length) 
 }
 
 OVERRIDE ssize_t write(int fd, const void *buffer, size_t length) {
-    if (!may_block(fd))
-        return REAL(write)(fd, buffer, length);
+    if (!may_block(fd)) {
+        ssize_t written = REAL(write)(fd, buffer, length);
+        turn_note_packet(fd, buffer, written);
+        return written;
+    }
     size_t total = 0;
     while (total < length) {
         ssize_t written = write_without_blocking(fd, (const char *)buffer + total, length - total);

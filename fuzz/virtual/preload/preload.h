@@ -69,6 +69,7 @@ void turn_join(int epoll_fd);
 bool turn_watches(int epoll_fd);
 void turn_note_progress(void);
 void turn_note_standing_clock(void);
+void turn_note_packet(int fd, const void *bytes, ssize_t length);
 void turn_end(int wakers, micros deadline);
 pid_t turn_fork(void);
 enum save { BEFORE_SAVE = 1, AFTER_SAVE = 2 };

@@ -4,10 +4,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+enum { PACKET_HEADER = 2256 };
 
 struct grant {
     micros now;
@@ -90,6 +93,16 @@ void turn_note_standing_clock(void) {
     if (scheduler >= 0)
         send(scheduler, "", 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     errno = error;
+}
+
+// If the servers reach each other directly, this message shows the scheduler a packet of the bus: the peer's port, and the header.
+void turn_note_packet(int fd, const void *bytes, ssize_t length) {
+    if (length < PACKET_HEADER || scheduler < 0 || settings.links || memcmp(bytes, "RCmb", 4) != 0 || !holds_turn())
+        return;
+    struct sockaddr_in peer = {0};
+    struct iovec note[] = {{&peer.sin_port, sizeof peer.sin_port}, {(void *)bytes, PACKET_HEADER}};
+    if (getpeername(fd, (struct sockaddr *)&peer, &(socklen_t){sizeof peer}) == 0)
+        sendmsg(scheduler, &(struct msghdr){.msg_iov = note, .msg_iovlen = 2}, MSG_NOSIGNAL);
 }
 
 // turn_end returns when the next turn begins.
