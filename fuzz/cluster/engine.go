@@ -33,7 +33,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/check"
+	"github.com/slotdiff/slotdiff/fuzz/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/live"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/plan"
 	"github.com/slotdiff/slotdiff/fuzz/input/avoid"

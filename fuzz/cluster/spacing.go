@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/check"
+	"github.com/slotdiff/slotdiff/fuzz/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/live"
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/runner"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/cluster/check"
+	"github.com/slotdiff/slotdiff/fuzz/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/plan"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/workload"
 	"github.com/slotdiff/slotdiff/fuzz/input/record"

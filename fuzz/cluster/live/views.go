@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/cluster/check"
+	"github.com/slotdiff/slotdiff/fuzz/check"
 )
 
 // views are the views of the running nodes, in the order of the members.
