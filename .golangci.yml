@@ -1,4 +1,4 @@
-# golangci-lint v2. What gofmt, go vet and tests/repotest say already is not said again.
+# golangci-lint v2. What go vet and tests/repotest say already is not said again.
 version: "2"
 
 run:

@@ -54,7 +54,7 @@ func (r *opened) judgeStrayFailures(ctx context.Context, cases gate.Outcome, too
 	if err := judged.Close(); err != nil {
 		return stray, err
 	}
-	findings := judged.Groups()
+	findings := judged.Findings()
 	stray.accepted = slices.ContainsFunc(findings, func(g *triage.Finding) bool { return g.Known != "" })
 	stray.parts, err = swarm.Findings(strayPrefix, &campaign.Summary{Seed: r.Seed, Findings: findings, Policy: r.Rules.Policy()}, began)
 	for _, p := range stray.parts {

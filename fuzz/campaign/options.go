@@ -50,7 +50,7 @@ type Options struct {
 	Dir string
 	// Resume is the directory or state.json of a campaign to continue. That campaign's seed and shard apply.
 	Resume string
-	// Triage configures how findings are confirmed. The campaign sets its Dir and OnGroup.
+	// Triage configures how findings are confirmed. The campaign sets its Dir and OnFinding.
 	Triage triage.Options
 	// Target identifies the target. It defaults to the identity of Triage.Target, which is nil for an engine that starts no server.
 	Target oracle.Identity

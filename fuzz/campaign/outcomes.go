@@ -74,7 +74,7 @@ func (s *Summary) rareDuplicates() (n int) {
 	return n
 }
 
-// verdictOf returns how reports show a group under a policy.
+// verdictOf returns how reports show a finding under a policy.
 func verdictOf(g *triage.Finding, p outcome.Policy) verdict.Verdict {
 	if p.Exit(g.Outcome()) == outcome.ExitOK {
 		return verdict.Known

@@ -45,7 +45,7 @@ type Status struct {
 	Packets  uint64             `json:"packets"`
 	Rate     float64            `json:"rate"` // commands and packets a second, since the last line
 	Tokens   int                `json:"tokens"`
-	Findings map[cause.Kind]int `json:"findings"` // groups by kind
+	Findings map[cause.Kind]int `json:"findings"` // by kind
 	Hits     int                `json:"hits"`
 	Waiting  int                `json:"waiting"` // candidates that are not filed yet
 }
@@ -118,7 +118,7 @@ func (p *progress) start(r *runner) (end func()) {
 }
 
 func (r *runner) status() Status {
-	groups := r.tri.Groups()
+	groups := r.tri.Findings()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	t, _ := r.currentTotals()

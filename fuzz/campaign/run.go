@@ -189,7 +189,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	}
 	r.progress = newProgress(opts)
 	t := opts.Triage
-	t.Dir, t.OnGroup = filepath.Join(r.dir, "findings"), r.found
+	t.Dir, t.OnFinding = filepath.Join(r.dir, "findings"), r.found
 	earlier, err := corpus.ReadInherited(filepath.Join(r.dir, "corpus")) // from before a resume
 	if err != nil {
 		return nil, errors.Join(err, r.log.Close())
@@ -199,7 +199,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	maps.Copy(t.Memory.Inherited, earlier)
 	r.connect(&t)
 	r.tri = triage.New(t)
-	r.tri.Restore(r.state.Groups)
+	r.tri.Restore(r.state.Findings)
 	return r, nil
 }
 
@@ -249,7 +249,7 @@ func (r *runner) fail(err error) {
 	r.stop()
 }
 
-// found writes the log line of a new group and shows it.
+// found writes the log line of a new finding and shows it.
 func (r *runner) found(g triage.Finding, res *verdict.Result) {
 	own := *res
 	own.Case, own.Verdict = filepath.ToSlash(g.Path), verdictOf(&g, r.policy())
@@ -309,7 +309,7 @@ func (r *runner) saveState(now bool) {
 	s.Totals = s.Totals.clone()
 	s.Kept = slices.DeleteFunc(slices.Clone(s.Kept), func(k Kept) bool { return k.Episode >= s.Next }) // a resume repeats those episodes
 	r.mu.Unlock()
-	s.Groups = r.tri.Checkpoint(int(s.Next))
+	s.Findings = r.tri.Checkpoint(int(s.Next))
 	if err := errors.Join(writeJSON(filepath.Join(r.dir, stateFile), &s), r.tri.Flush()); err != nil {
 		r.fail(err)
 	}

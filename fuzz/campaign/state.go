@@ -36,8 +36,8 @@ type State struct {
 	TookMS        int64  `json:"took_ms"` // including the runs before a resume
 	Lives         int    `json:"lives"`   // how often the campaign was started
 	// Stream is a digest over the digests of all episodes that count, in order: equal for equal seeds, corpora and lengths.
-	Stream string            `json:"stream_digest"`
-	Groups []*triage.Finding `json:"findings"`
+	Stream   string            `json:"stream_digest"`
+	Findings []*triage.Finding `json:"findings"`
 	// Kept are the cases of the campaign's corpus that later episodes are given, in the order in which they were added.
 	Kept []Kept `json:"corpus,omitempty"`
 }
@@ -163,7 +163,7 @@ func readState(path string) (dir string, s *State, err error) {
 	if err := readJSON(filepath.Join(dir, stateFile), s, &s.SchemaVersion); err != nil {
 		return "", nil, fmt.Errorf("resume: %w", err)
 	}
-	updateReplays(s.Groups, s.Engine)
+	updateReplays(s.Findings, s.Engine)
 	return dir, s, nil
 }
 

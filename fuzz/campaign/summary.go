@@ -93,7 +93,7 @@ type Coverage struct {
 }
 
 func (r *runner) summary(interrupted bool) *Summary {
-	groups := r.tri.Groups()
+	groups := r.tri.Findings()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	totals, partial := r.currentTotals()

@@ -118,7 +118,7 @@ func openTurns(engines []string, opts *Options) (dir string, all []*participant,
 			return "", nil, err
 		}
 		opts.Seed, opts.Shard = state.Seed, state.Shard
-		c.last = &Summary{Totals: state.Totals, Findings: state.Groups}
+		c.last = &Summary{Totals: state.Totals, Findings: state.Findings}
 	}
 	return dir, all, nil
 }

@@ -1,7 +1,7 @@
 // Package check holds the rules that a cluster must follow, as functions of what was observed: the nodes' views, their bus packets, their data, and
 // the reference's run of the same schedule. Package history checks what the clients saw.
 //
-// Invariant: the package injects no fault and talks to no node. Package live does both, and decides when a rule applies.
+// Invariant: the package injects no fault and talks to no node. Packages live and drive do both, and decide when a rule applies.
 package check
 
 import (

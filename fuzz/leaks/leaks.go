@@ -86,7 +86,7 @@ func (l *leak) Investigate(_, _ context.Context, _ int) (*triage.Investigation, 
 	}
 	file := evidence.File{Name: "samples.txt", Data: fmt.Appendln(text, l.err)}
 	return &triage.Investigation{
-		Group: triage.Finding{Confirmed: 1, Times: 1}, Result: triage.ResultOf(l, sha256.Sum256(file.Data), time.Now()),
+		Finding: triage.Finding{Confirmed: 1, Times: 1}, Result: triage.ResultOf(l, sha256.Sum256(file.Data), time.Now()),
 		Files: []evidence.File{file}, Replay: func(string) string { return evidence.CommandLine(words...) },
 	}, nil
 }

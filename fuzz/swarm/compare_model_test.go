@@ -212,7 +212,7 @@ func compareAll(t *testing.T, patches map[string]patch, b *baseline.Baseline, tr
 		}
 		v.facts.Merge(m.Facts)
 	}
-	v.failing = slices.DeleteFunc(tri.Groups(), func(g *triage.Finding) bool { return g.Outcome() == outcome.Accepted })
+	v.failing = slices.DeleteFunc(tri.Findings(), func(g *triage.Finding) bool { return g.Outcome() == outcome.Accepted })
 	v.unexamined = tri.Unexamined()
 	return v
 }

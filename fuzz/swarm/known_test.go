@@ -142,8 +142,8 @@ func TestSecondBugBehindAKnownTriggerIsSampled(t *testing.T) {
 		g, err := tri.Add(t.Context(), triage.Candidate{Failure: e.failureOf(sighting{resultWith(tr, true, differs), differs})})
 		reported = append(reported, err == nil && g != nil)
 	}
-	if !slices.Equal(reported, []bool{true, false, false, true}) || len(tri.Groups()) != 2 {
-		t.Errorf("reported: %v, in %d groups", reported, len(tri.Groups()))
+	if !slices.Equal(reported, []bool{true, false, false, true}) || len(tri.Findings()) != 2 {
+		t.Errorf("reported: %v, in %d groups", reported, len(tri.Findings()))
 	}
 }
 

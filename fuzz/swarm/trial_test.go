@@ -47,7 +47,7 @@ func groupsOf(ctx context.Context, t *testing.T, e *Engine) []*triage.Finding {
 			t.Fatal(err)
 		}
 	}
-	return tri.Groups()
+	return tri.Findings()
 }
 
 func TestErrorRatesOfTraces(t *testing.T) {

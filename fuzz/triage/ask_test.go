@@ -17,7 +17,7 @@ import (
 )
 
 func outcomesOf(tri *triage.Triage) (all []outcome.Outcome) {
-	for _, g := range tri.Groups() {
+	for _, g := range tri.Findings() {
 		all = append(all, g.Outcome())
 	}
 	slices.Sort(all)
@@ -120,8 +120,8 @@ func TestRenamedCrashIsReducedOnce(t *testing.T) {
 	for i, before := range []string{"a PING", "a CLUSTER RESET", "a CLUSTER BUMPEPOCH"} {
 		c, runs := triage.Candidate{Case: steps("node a", before, "a GET foo"), Kind: causekey.TargetCrash, Note: "gone"}, tri.Runs()
 		c.Case.Header.TargetOnly = true
-		if g := add(t, tri, c); g.Outcome() != outcome.InheritedUnsafe || len(tri.Groups()) != 1 || i > 0 && tri.Runs()-runs > 1+2*confirm.UsualRound {
-			t.Errorf("%d runs, %d groups: %+v", tri.Runs()-runs, len(tri.Groups()), g)
+		if g := add(t, tri, c); g.Outcome() != outcome.InheritedUnsafe || len(tri.Findings()) != 1 || i > 0 && tri.Runs()-runs > 1+2*confirm.UsualRound {
+			t.Errorf("%d runs, %d groups: %+v", tri.Runs()-runs, len(tri.Findings()), g)
 		}
 	}
 }

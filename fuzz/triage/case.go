@@ -25,8 +25,8 @@ import (
 // This file begins the triage of a case. Only running the case shows which causes it has. Each cause gets a name (case_name.go) and becomes a failure
 // with an input (case_input.go), which is then confirmed (case_confirm.go), reduced (case_reduce.go) and saved (case_save.go).
 
-// finding is one cause of a case that is being triaged.
-type finding struct {
+// caseCause is one cause of a case that is being triaged.
+type caseCause struct {
 	cause     named
 	candidate Candidate
 	original  *scenario.Case
@@ -59,12 +59,12 @@ type finding struct {
 	open *tracker.Bug
 }
 
-func (f *finding) runOptions(end bool) runOptions {
+func (f *caseCause) runOptions(end bool) runOptions {
 	return runOptions{seed: f.candidate.runSeed(), end: end, alone: f.alone}
 }
 
 // shownBy returns the index of the finding's cause among causes, or -1.
-func (f *finding) shownBy(causes []named) int {
+func (f *caseCause) shownBy(causes []named) int {
 	return slices.IndexFunc(causes, func(n named) bool { return n.Same(f.cause.Cause) && !n.signature.HasOtherFrames(f.cause.signature) })
 }
 
@@ -76,20 +76,20 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Finding, err erro
 	}
 	needsNoRun := c.settled() || c.onBoth() && t.planFor(confirm.NewCase, classOfKind(c.Kind)).SharedRunSettles
 	if needsNoRun && c.Result == nil {
-		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original})
+		return t.saveOnce(ctx, &caseCause{candidate: c, original: original, reduced: original})
 	}
 	res, causes, alone, missed := t.reproduce(ctx, original, c)
 	if c.onBoth() { // both sides had the failure, so the question is only whether the target has it more often
 		causes = slices.DeleteFunc(causes, func(n named) bool { return n.Kind != c.Kind })
 	}
 	if !slices.ContainsFunc(causes, func(n named) bool { return t.standsFor(n, c) }) {
-		once := finding{candidate: c, original: original, reduced: original, result: res, tally: missed.Until(ctx), trials: missed.Saved()}
+		once := caseCause{candidate: c, original: original, reduced: original, result: res, tally: missed.Until(ctx), trials: missed.Saved()}
 		if first, err = t.saveOnce(ctx, &once); err != nil {
 			return nil, err
 		}
 	}
 	for _, ca := range causes {
-		f := &finding{cause: ca, candidate: c, original: original, result: res, alone: alone, runCauses: causes}
+		f := &caseCause{cause: ca, candidate: c, original: original, result: res, alone: alone, runCauses: causes}
 		g, err := t.tryOrCount("key "+ca.Key(), Candidate{Episode: c.Episode, waited: c.waited}, func() (*Finding, error) { return t.addFinding(ctx, f) })
 		if err != nil {
 			return nil, err
@@ -97,7 +97,7 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Finding, err erro
 		first = cmp.Or(first, g)
 	}
 	if c.Stable && t.copy(first).ruling() == judge.Noise {
-		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original, result: res})
+		return t.saveOnce(ctx, &caseCause{candidate: c, original: original, reduced: original, result: res})
 	}
 	return first, nil
 }
@@ -152,7 +152,7 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 		}
 		in := reruns{input: runFunc(rerun), plan: plan}.forJudge()
 		in.Settled = func() bool { return causes != nil }
-		sought := finding{cause: named{Cause: cause.Cause{Kind: c.Kind, Core: c.Note}}}
+		sought := caseCause{cause: named{Cause: cause.Cause{Kind: c.Kind, Core: c.Note}}}
 		if missed = t.try(ctx, &sought, in, judge.Observation{Class: judge.Difference}, plan.Policy(t.opts.Times)); causes != nil {
 			return res, causes, alone, judge.Trial{}
 		}
@@ -164,7 +164,7 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 }
 
 // addFinding confirms, reduces and files a finding, and returns the [Finding] in which it is counted.
-func (t *Triage) addFinding(ctx context.Context, f *finding) (*Finding, error) {
+func (t *Triage) addFinding(ctx context.Context, f *caseCause) (*Finding, error) {
 	j := t.newJob(ctx, subject.Format{}, f.candidate)
 	g := j.triage(ctx, caseInput{t, f}.failure())
 	return g, j.wait()
@@ -174,13 +174,13 @@ func (t *Triage) addFinding(ctx context.Context, f *finding) (*Finding, error) {
 // they have been written as cases.
 type caseRules struct{ *job }
 
-func (j caseRules) proofOf(f *finding) proof {
+func (j caseRules) proofOf(f *caseCause) proof {
 	failure := caseInput{j.Triage, f}.failure()
 	return proof{failure: failure, original: failure, asSeen: f.once}
 }
 
 func (j caseRules) prove(ctx context.Context, seen *subject.Failure) proof {
-	f := findingOf(seen)
+	f := caseCauseOf(seen)
 	f.once = !f.alwaysReduce && j.isSettled(ctx, f)
 	var complete bool
 	f.reduced, complete = cut(f.original, f.result)
@@ -200,7 +200,7 @@ func (j caseRules) prove(ctx context.Context, seen *subject.Failure) proof {
 
 // isSettled reports whether a finding needs no confirmation, because it cannot fail the campaign: for example, it is accepted, inherited or an open
 // bug. On the way, it notes in f what the other side does with the same case.
-func (j caseRules) isSettled(ctx context.Context, f *finding) bool {
+func (j caseRules) isSettled(ctx context.Context, f *caseCause) bool {
 	f.remembered = j.recalls(j.digestOf(f), f.candidate.Seed)
 	if f.cause.Kind.OfOracle() {
 		j.fail(j.askTarget(ctx, f))
@@ -219,7 +219,7 @@ func (j caseRules) isSettled(ctx context.Context, f *finding) bool {
 }
 
 func (j caseRules) file(ctx context.Context, p proof) *Finding {
-	g, err := j.save(ctx, findingOf(p.failure))
+	g, err := j.save(ctx, caseCauseOf(p.failure))
 	j.fail(err)
 	return g
 }

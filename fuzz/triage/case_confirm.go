@@ -26,7 +26,7 @@ import (
 )
 
 // class returns the judge's class for a finding, which decides how often it must reproduce: a crash needs less proof than a difference.
-func (f *finding) class() judge.Class {
+func (f *caseCause) class() judge.Class {
 	crashedOrHung := f.cause.Kind == causekey.TargetCrash || f.cause.Kind == causekey.TargetHang
 	switch {
 	case f.once || f.ruled.IsInherited():
@@ -40,13 +40,13 @@ func (f *finding) class() judge.Class {
 }
 
 // confirmed reports whether the finding has reproduced, and nothing excuses it.
-func (f *finding) confirmed() bool {
+func (f *caseCause) confirmed() bool {
 	excused := f.ruled.IsInherited() || f.ruled == outcome.Busy
 	return !excused && f.tally.Ruling == judge.Confirmed && f.tally.Hits > 0
 }
 
 // try has the judge run a trial for an observation, and keeps the trial's samples so that they can be saved in the finding's directory.
-func (t *Triage) try(ctx context.Context, f *finding, in judge.Input, o judge.Observation, p judge.Policy) judge.Trial {
+func (t *Triage) try(ctx context.Context, f *caseCause, in judge.Input, o judge.Observation, p judge.Policy) judge.Trial {
 	in.Parallel, o.Place = cmp.Or(t.opts.Parallel, reduce.DefaultParallel), f.cause.Key()
 	trial := t.asFiled(tryUrgently(ctx, in, o, p))
 	f.trials = slices.Concat(f.trials, trial.Saved())
@@ -56,7 +56,7 @@ func (t *Triage) try(ctx context.Context, f *finding, in judge.Input, o judge.Ob
 // confirmCase has the judge try a finding's case. It returns the finding with the tally, and with the result of a run that reproduced it. A difference
 // counts only in the case's last step. end also runs the checks after that step. seen says that f.result comes from this very case. If seen is false,
 // the finding has been ruled on already, and the question is only whether this case, such as a reduced one, still reproduces it.
-func (t *Triage) confirmCase(ctx context.Context, f finding, end, seen bool) finding {
+func (t *Triage) confirmCase(ctx context.Context, f caseCause, end, seen bool) caseCause {
 	f.end = end
 	c := &caseSampler{caseInput: caseInput{t, &f}, asks: seen && t.asksReference(&f)}
 	c.failsTogether.Store(failureAmong(f.runCauses, true).signature == f.cause.signature)
@@ -107,13 +107,13 @@ type caseSampler struct {
 	failsTogether atomic.Bool
 	soloRuns      atomic.Int32
 	// lastHit is the finding as the latest run that reproduced it has shown it.
-	lastHit atomic.Pointer[finding]
+	lastHit atomic.Pointer[caseCause]
 }
 
 func (s *caseSampler) sample(ctx context.Context, r subject.Request) (target, reference subject.Run) {
 	target, reference, _ = s.Run(ctx, r) // a case returns no error
 	if target.Hit {
-		s.lastHit.Store(findingOf(target.Sought))
+		s.lastHit.Store(caseCauseOf(target.Sought))
 	}
 	if !s.asks {
 		target.Failures, reference.Failures = nil, nil
@@ -138,7 +138,7 @@ func (s *caseSampler) needsSoloRun(target, reference subject.Run) bool {
 }
 
 // failureOf describes a failure of the target for the judge.
-func (t *Triage) failureOf(f *finding) judge.Observation {
+func (t *Triage) failureOf(f *caseCause) judge.Observation {
 	own := f.cause.signature
 	seen := sampleOf(f.cause.asRun(f.reduced, f.reduced), failureAmong(f.runCauses, true).asRun(f.reduced, f.reduced))
 	seen.Hit = true
@@ -154,7 +154,7 @@ func (t *Triage) failureOf(f *finding) judge.Observation {
 }
 
 // noteReference copies from a trial to the finding what the reference did with the input on which the target failed.
-func (f *finding) noteReference(trial judge.Trial) {
+func (f *caseCause) noteReference(trial judge.Trial) {
 	if f.ruled, f.survival = trial.Outcome(), ""; f.ruled == "" {
 		f.onReference = trial.OfOtherSide()
 		f.survival = f.onReference.String()
@@ -208,7 +208,7 @@ func (n named) asRun(c, input *scenario.Case) subject.Run {
 }
 
 // asksReference reports whether a finding is a failure of the target whose input still has to be tried on the reference.
-func (t *Triage) asksReference(f *finding) bool {
+func (t *Triage) asksReference(f *caseCause) bool {
 	ofTarget := f.cause.fault != nil && !f.cause.Kind.OfOracle()
 	if !ofTarget || !CanAsk(t.opts.Oracle, t.opts.Target) {
 		return false
@@ -229,7 +229,7 @@ const crashTime = 250 * time.Millisecond
 // onReference runs the case of a finding on the reference alone, for the nth time. Every second run pauses at the end, to catch a late crash, or the
 // effect of a last packet that the final checks would overtake. The other runs send exactly what the target got, because even one more connection
 // changes what a freed block of memory holds.
-func (t *Triage) onReference(ctx context.Context, f *finding, n int) subject.Run {
+func (t *Triage) onReference(ctx context.Context, f *caseCause, n int) subject.Run {
 	c, opts := f.reduced, f.runOptions(true)
 	opts.alone, opts.asTarget = true, n%2 == 0 && c.Header.TargetOnly
 	if n%2 == 1 {
@@ -241,7 +241,7 @@ func (t *Triage) onReference(ctx context.Context, f *finding, n int) subject.Run
 
 // askTarget rules on a failure of the reference. The target runs the complete case alone, so that the reference's old failure cannot hide a new one of
 // the target. If the target fails in another way, that is filed as a finding of its own.
-func (t *Triage) askTarget(ctx context.Context, f *finding) error {
+func (t *Triage) askTarget(ctx context.Context, f *caseCause) error {
 	if f.cause.busy {
 		return nil
 	}
@@ -256,7 +256,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 		return err
 	}
 	var mu sync.Mutex
-	var own *finding
+	var own *caseCause
 	onTarget := func(ctx context.Context, _ subject.Request) (target, reference subject.Run) {
 		res, causes := t.run(ctx, alone, runOptions{seed: f.candidate.runSeed(), end: true})
 		survived := causes == nil || causes[0].fault == nil
@@ -266,7 +266,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 		mu.Lock()
 		defer mu.Unlock()
 		if own == nil || causes[0].signature == f.cause.signature {
-			own = &finding{cause: causes[0], candidate: f.candidate, original: alone, result: res}
+			own = &caseCause{cause: causes[0], candidate: f.candidate, original: alone, result: res}
 		}
 		return failureAmong(causes, false).asRun(alone, alone), reference
 	}
@@ -300,7 +300,7 @@ func reached(res *verdict.Result, step *verdict.Step) bool {
 
 // askOnce decides the outcome of a failure that an engine saw, but that no run of its case has reproduced. If needed, it runs the case again, for
 // example on the other side.
-func (t *Triage) askOnce(ctx context.Context, f *finding) error {
+func (t *Triage) askOnce(ctx context.Context, f *caseCause) error {
 	switch {
 	case f.candidate.onBoth() || f.candidate.Asked.IsInherited():
 		f.ruled = f.cause.asSeenOnBoth()
@@ -318,7 +318,7 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 
 // hasOccurred reports whether the target is known to have had the finding's failure. The register, which watches all servers of the run, records
 // every crash. But no driver notices a hang, so for a hang the engine's report counts.
-func (t *Triage) hasOccurred(f *finding) bool {
+func (t *Triage) hasOccurred(f *caseCause) bool {
 	return t.register.Target.Has(f.cause.signature) || f.cause.Kind == causekey.TargetHang && !f.candidate.Late
 }
 

@@ -18,15 +18,15 @@ import (
 // caseInput adapts a finding to package subject: its case is the [subject.Input], and the finding itself is the [subject.Evidence].
 type caseInput struct {
 	triage  *Triage
-	finding *finding
+	finding *caseCause
 }
 
 func (in caseInput) failure() *subject.Failure {
 	return &subject.Failure{Evidence: in, Input: in, Cause: in.finding.cause.Cause, Signature: in.finding.cause.signature}
 }
 
-// findingOf is the inverse of [caseInput.failure].
-func findingOf(f *subject.Failure) *finding { return f.Input.(caseInput).finding }
+// caseCauseOf is the inverse of [caseInput.failure].
+func caseCauseOf(f *subject.Failure) *caseCause { return f.Input.(caseInput).finding }
 
 func (in caseInput) Name() string {
 	return digestOfSteps(in.finding.reduced, in.finding.candidate.runSeed(), in.finding.end)

@@ -13,13 +13,13 @@ import (
 )
 
 // reduce confirms and reduces a finding without filing it.
-func (t *Triage) reduce(ctx context.Context, f *finding) *finding {
+func (t *Triage) reduce(ctx context.Context, f *caseCause) *caseCause {
 	r := t.newJob(ctx, subject.Format{}, f.candidate).rules
-	return findingOf(r.reduceIfWorthIt(ctx, r.prove(ctx, caseInput{t, f}.failure())).failure)
+	return caseCauseOf(r.reduceIfWorthIt(ctx, r.prove(ctx, caseInput{t, f}.failure())).failure)
 }
 
 func (j caseRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
-	switch f, c := findingOf(p.failure), j.origin; {
+	switch f, c := caseCauseOf(p.failure), j.origin; {
 	case p.asSeen:
 		return p
 	case c.Small && c.Result != nil:
@@ -32,7 +32,7 @@ func (j caseRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 	default:
 		return p
 	}
-	j.compareByInput(ctx, findingOf(p.failure), p.reduced)
+	j.compareByInput(ctx, caseCauseOf(p.failure), p.reduced)
 	return p
 }
 
@@ -80,7 +80,7 @@ func (in caseInput) isShownBy(ctx context.Context, c *scenario.Case) bool {
 }
 
 func (j caseRules) confirmSmaller(ctx context.Context, old *proof, smaller *subject.Failure, _ bool) (_ proof, ok bool) {
-	small := *findingOf(smaller)
+	small := *caseCauseOf(smaller)
 	if small.cause.Kind == causekey.Divergence {
 		if res, causes := j.Triage.run(ctx, small.reduced, small.runOptions(small.end)); small.shownBy(causes) >= 0 {
 			small.reduced, _ = cut(small.reduced, res) // a reduction that ran out of time may have left steps after the difference
@@ -106,7 +106,7 @@ func (j caseRules) confirmSmaller(ctx context.Context, old *proof, smaller *subj
 // compareByInput handles an input on which both builds fail, but with different signatures. That can still be one bug: a function may have been
 // renamed, and the memory layout of each build decides how corruption shows. If the input is minimal, it is tried again, and the two failures may
 // count as the same. Otherwise the finding is marked as ambiguous, because another part of the input could be what breaks the reference.
-func (t *Triage) compareByInput(ctx context.Context, f *finding, minimal bool) {
+func (t *Triage) compareByInput(ctx context.Context, f *caseCause, minimal bool) {
 	ours, theirs := f.cause.signature, f.onReference
 	notTargetsOwn := ours == "" || f.cause.Kind.OfOracle() || f.ruled.IsInherited()
 	switch {
@@ -121,7 +121,7 @@ func (t *Triage) compareByInput(ctx context.Context, f *finding, minimal bool) {
 }
 
 // part returns [Candidate.Part], the piece of the case that a reduction tries first, ready to run. It returns nil if there is none.
-func (f *finding) part() (*scenario.Case, error) {
+func (f *caseCause) part() (*scenario.Case, error) {
 	c := f.candidate
 	if c.Part == nil || c.judged != nil { // a part that comes from a sheet needs no preparation
 		return c.Part, nil
@@ -132,7 +132,7 @@ func (f *finding) part() (*scenario.Case, error) {
 
 // together switches a finding that was seen on the reference alone to runs of both sides, if the cause shows there too. A replay runs both sides, so
 // the saved case should fail that way.
-func (t *Triage) together(ctx context.Context, f *finding, end bool) {
+func (t *Triage) together(ctx context.Context, f *caseCause, end bool) {
 	if f.alone && ctx.Err() == nil {
 		_, causes := t.run(ctx, f.reduced, runOptions{seed: f.candidate.runSeed(), end: end})
 		f.alone = f.shownBy(causes) < 0

@@ -70,7 +70,7 @@ func (t caseReplayer) Show(ctx context.Context, b *tracker.Bug, attempt int) (fa
 
 // show runs the case of a stored bug, and returns each failure or difference of the target twice: as a finding and as a bug. With asSaved, the target
 // is compared with the answers that were saved with the case, not with the live reference.
-func (t caseReplayer) show(ctx context.Context, b *tracker.Bug, asSaved bool) (found []*finding, failures []*tracker.Bug, complete bool) {
+func (t caseReplayer) show(ctx context.Context, b *tracker.Bug, asSaved bool) (found []*caseCause, failures []*tracker.Bug, complete bool) {
 	c, err := caseOf(tracker.Case.File(), b)
 	recorded := err == nil && asSaved && !c.Header.TargetOnly
 	if err == nil && !recorded {
@@ -82,7 +82,7 @@ func (t caseReplayer) show(ctx context.Context, b *tracker.Bug, asSaved bool) (f
 	res, causes := t.run(ctx, c, runOptions{seed: b.Seed, end: true, recorded: recorded, sought: b.Cause})
 	for _, n := range causes {
 		if !n.Kind.OfOracle() {
-			f := &finding{cause: n, candidate: Candidate{Case: c, Seed: b.Seed}, original: c, reduced: c, result: res, alwaysReduce: true}
+			f := &caseCause{cause: n, candidate: Candidate{Case: c, Seed: b.Seed}, original: c, reduced: c, result: res, alwaysReduce: true}
 			found, failures = append(found, f), append(failures, t.bugNamedLike(b, f))
 		}
 	}
@@ -92,7 +92,7 @@ func (t caseReplayer) show(ctx context.Context, b *tracker.Bug, asSaved bool) (f
 
 // bugNamedLike converts a finding to a bug. If the finding's answer differs in the part that the stored bug is about, the bug gets the stored bug's
 // cause. The baseline of the earlier campaign chose that part, and this campaign's baseline might choose another.
-func (t caseReplayer) bugNamedLike(stored *tracker.Bug, f *finding) *tracker.Bug {
+func (t caseReplayer) bugNamedLike(stored *tracker.Bug, f *caseCause) *tracker.Bug {
 	b := t.bugOf(f)
 	if b.IsAnswer() && slices.ContainsFunc(cause.Parts(f.reduced, f.result, deciding(f.result)), func(p verdict.Cause) bool {
 		return isCause(p, stored.Cause)
@@ -118,7 +118,7 @@ func (t caseReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
 
 // bugOf converts a finding to a bug for the campaign's collection of bugs. Even a case that is not reduced has a known trigger, because the case ends
 // at the failing step.
-func (t *Triage) bugOf(f *finding) *tracker.Bug {
+func (t *Triage) bugOf(f *caseCause) *tracker.Bug {
 	in, c := caseInput{t, f}, f.candidate
 	cataloged := c.Small && c.Result != nil && c.Inherited() != ""
 	reduced := cataloged || f.report.Tries > 0 && !f.report.OutOfTime

@@ -24,8 +24,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// save adds a finding that has had its trial to the [Finding] that collects the hits of its cause, and creates that group if necessary.
-func (t *Triage) save(ctx context.Context, f *finding) (*Finding, error) {
+// save adds a cause that has had its trial to the [Finding] that collects its hits, and creates that finding if necessary.
+func (t *Triage) save(ctx context.Context, f *caseCause) (*Finding, error) {
 	if t.reference == refkind.OtherBuild && f.ruled.IsInherited() && f.cause.signature.Crashed() { // save it once, whatever input led to it
 		f.cause.Trigger = ""
 	}
@@ -45,7 +45,7 @@ func (t *Triage) save(ctx context.Context, f *finding) (*Finding, error) {
 
 // dropStepsAfterCrash ends the case at the step at which its result noticed the target's crash. A rerun may notice it sooner than the run that the case
 // was cut by. The later steps would then be saved without answers, and fail a replay on a server that has been fixed.
-func (f *finding) dropStepsAfterCrash() {
+func (f *caseCause) dropStepsAfterCrash() {
 	if f.cause.Kind != causekey.TargetCrash || f.result == nil {
 		return
 	}
@@ -54,8 +54,8 @@ func (f *finding) dropStepsAfterCrash() {
 	}
 }
 
-// describe builds the [Finding] that reports a finding, still without its count of hits and its files.
-func (t *Triage) describe(f *finding) Finding {
+// describe builds the [Finding] that reports a cause, still without its count of hits and its files.
+func (t *Triage) describe(f *caseCause) Finding {
 	if t.provenByEngine(f) {
 		f.tally = f.candidate.Asked.Tally
 	}
@@ -112,7 +112,7 @@ func (t *Triage) describe(f *finding) Finding {
 }
 
 // provenByEngine reports whether the engine's trial of two builds has confirmed a failure that the few runs of its case have missed.
-func (t *Triage) provenByEngine(f *finding) bool {
+func (t *Triage) provenByEngine(f *caseCause) bool {
 	asked := f.candidate.Asked
 	if asked == nil || t.reference != refkind.OtherBuild || t.asksReference(f) {
 		return false
@@ -134,7 +134,7 @@ var faultKinds = map[cause.Kind]verdict.FaultKind{
 }
 
 // saveOnce files a failure or difference that an engine saw but no run of its case reproduced.
-func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Finding, error) {
+func (t *Triage) saveOnce(ctx context.Context, f *caseCause) (*Finding, error) {
 	c := f.candidate
 	if f.result == nil {
 		h := f.original.Header
@@ -188,7 +188,7 @@ func (t *Triage) partsOf(c cause.Cause) []verdict.Cause {
 }
 
 // comments returns the header comment of a finding's case, so that the case can join the suite unchanged.
-func comments(g *Finding, f *finding) []string {
+func comments(g *Finding, f *caseCause) []string {
 	out := []string{g.Cause + "."}
 	if g.Confirmed == 0 {
 		out[0] = "Not confirmed: " + f.candidate.Note
@@ -197,8 +197,8 @@ func comments(g *Finding, f *finding) []string {
 		g.Confirmed, g.Times))
 }
 
-// filesOf returns the files of a finding's case, and notes in its group how to replay it.
-func (t *Triage) filesOf(g *Finding, f *finding) ([]evidence.File, error) {
+// filesOf returns the files of a cause's case, and notes in its finding how to replay it.
+func (t *Triage) filesOf(g *Finding, f *caseCause) ([]evidence.File, error) {
 	small, err := record(f.reduced, f.result, t.opts.Oracle)
 	if err != nil {
 		return nil, err
@@ -218,8 +218,8 @@ func (t *Triage) filesOf(g *Finding, f *finding) ([]evidence.File, error) {
 	return files, nil
 }
 
-// replay returns the command that replays a group's case.
-func (t *Triage) replay(g *Finding, f *finding) string {
+// replay returns the command that replays a finding's case.
+func (t *Triage) replay(g *Finding, f *caseCause) string {
 	r := t.replayOf(g.Path, f.candidate.runSeed())
 	if f.reduced.Header.TargetOnly && t.opts.Command == "" && t.reference != refkind.OtherBuild { // the replay needs no Redis
 		r.Oracle = string(oracle.SpecRecorded)

@@ -20,7 +20,7 @@ func TestSavedCaseEndsWhereItsCrashWasNoticed(t *testing.T) {
 		{verdict.Step{Target: crashed}, 4}, // in the checks at the end
 		{verdict.Step{Line: c.StepList()[2].Line, Target: new(verdict.Answer)}, 4},
 	} {
-		f := &finding{reduced: c, result: &verdict.Result{Steps: []verdict.Step{row.last}}}
+		f := &caseCause{reduced: c, result: &verdict.Result{Steps: []verdict.Step{row.last}}}
 		f.cause.Kind = causekey.TargetCrash
 		if f.dropStepsAfterCrash(); len(f.reduced.StepList()) != row.want {
 			t.Errorf("a run that ends at line %d leaves %d steps, want %d", row.last.Line, len(f.reduced.StepList()), row.want)

@@ -39,7 +39,7 @@ type changeJob struct {
 	*Triage
 	*answers.Mismatch
 	origin Candidate
-	// last is the group that was filed last, and err the first error of the harness.
+	// last is the finding that was filed last, and err the first error of the harness.
 	last *Finding
 	err  error
 	// errMu guards err during the concurrent runs of a trial.
@@ -202,9 +202,9 @@ func (j *changeJob) fileChange(c *change, origin answers.Difference, originalSte
 	named := cause.Cause{Kind: causekey.Divergence, Core: strings.TrimPrefix(keyOf(origin), string(causekey.Divergence)+" "), Title: safetext.Ellipsis(strings.Join(titles, "; "), mostTitle)}
 	page.Title = named.Title
 	g.Page = *page
-	// The group is published directly. The baseline has been applied above, and a directory of bugs could not replay a change without the other build.
-	found := &Investigation{Group: g, Result: resultOf(named, sha256.Sum256(files[0].Data), began), Files: files, Replay: j.Replay}
-	filed, err := j.publishOrShorten(found.Group.identify(named, j.origin, found.Result), found)
+	// The finding is published directly. The baseline has been applied above, and a directory of bugs could not replay a change without the other build.
+	found := &Investigation{Finding: g, Result: resultOf(named, sha256.Sum256(files[0].Data), began), Files: files, Replay: j.Replay}
+	filed, err := j.publishOrShorten(found.Finding.identify(named, j.origin, found.Result), found)
 	j.last, j.err = filed, cmp.Or(j.err, err)
 	for _, key := range keys {
 		j.changes.filed[key] = filed

@@ -86,7 +86,7 @@ func TestCrashCountsOnce(t *testing.T) {
 		if err := tri.Close(); err != nil {
 			t.Fatal(err)
 		}
-		crashes := slices.DeleteFunc(tri.Groups(), func(g *triage.Finding) bool { return g.Kind != causekey.TargetCrash })
+		crashes := slices.DeleteFunc(tri.Findings(), func(g *triage.Finding) bool { return g.Kind != causekey.TargetCrash })
 		if len(crashes) != 1 || crashes[0].Verdict() != verdict.Fail {
 			t.Errorf("%s: %+v", what, crashes)
 			continue
@@ -105,8 +105,8 @@ func TestReportOfAStoppedServerCounts(t *testing.T) {
 	target := triage.Watch(d)
 	runner.Run(t.Context(), seenOnce(t, nil, nil).Case, runner.Config{Oracle: faketest.New(nil), Target: target, Explore: true})
 	tri := triage.New(triage.Options{Target: target})
-	if err := tri.Close(); err != nil || len(tri.Groups()) != 1 || tri.Groups()[0].Verdict() != verdict.Fail {
-		t.Errorf("%+v, %v", tri.Groups(), err)
+	if err := tri.Close(); err != nil || len(tri.Findings()) != 1 || tri.Findings()[0].Verdict() != verdict.Fail {
+		t.Errorf("%+v, %v", tri.Findings(), err)
 	}
 }
 

@@ -23,7 +23,7 @@ func noteKey(k cause.Kind, note string) string {
 	return "note " + string(k) + " " + safetext.Fold(note)
 }
 
-// hit counts one more occurrence of a group's bug, in the given episode. t.mu is held.
+// hit counts one more occurrence of a finding's bug, in the given episode. t.mu is held.
 func (t *Triage) hit(g *Finding, episode int) {
 	if t.hits[g] == nil {
 		t.hits[g] = map[int]int{}
@@ -32,7 +32,7 @@ func (t *Triage) hit(g *Finding, episode int) {
 	g.Count++
 }
 
-// tryOrCount counts a candidate as another hit of the group of the earlier candidates with the same text. If there is no such group, or this hit is
+// tryOrCount counts a candidate as another hit of the finding of the earlier candidates with the same text. If there is no such finding, or this hit is
 // worth another trial, it calls try instead. Candidates with the same text are handled one at a time.
 func (t *Triage) tryOrCount(text string, c Candidate, try func() (*Finding, error)) (*Finding, error) {
 	entry, _ := t.byText.LoadOrStore(text, &seen{})
@@ -51,7 +51,7 @@ func (t *Triage) tryOrCount(text string, c Candidate, try func() (*Finding, erro
 	return g, err
 }
 
-// count adds a hit to the group of s, and reports whether it did. It does not if the hit is worth a trial of its own. s.turn is held.
+// count adds a hit to the finding of s, and reports whether it did. It does not if the hit is worth a trial of its own. s.turn is held.
 func (t *Triage) count(s *seen, c Candidate) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -78,7 +78,7 @@ func (t *Triage) Count(c Candidate) bool {
 	return counted
 }
 
-// worthTrying reports whether the nth hit (occurrence) of a group's bug gets its own trial, instead of only being counted. Each hit of an excused
+// worthTrying reports whether the nth hit (occurrence) of a finding's bug gets its own trial, instead of only being counted. Each hit of an excused
 // group does, because another crash in the same function may be new. An unconfirmed group gets another trial whenever its hits have doubled. A
 // confirmed one is reduced again at its 4th hit, its 16th and so on, because two bugs may look alike until they are reduced.
 func (t *Triage) worthTrying(g *Finding, n int, c Candidate) bool {
@@ -101,7 +101,7 @@ func (t *Triage) worthTrying(g *Finding, n int, c Candidate) bool {
 	return powerOfFour && !c.Again && reducible
 }
 
-// reserve counts a hit in the [Finding] that has the same cause and ruling as full, and sets old if that group existed. Otherwise it makes a new
+// reserve counts a hit in the [Finding] that has the same cause and ruling as full, and sets old if that finding existed. Otherwise it makes a new
 // group from full, which the caller must publish.
 func (t *Triage) reserve(full Finding) (g *Finding, old bool) {
 	if full.Signature != "" {
@@ -117,7 +117,7 @@ func (t *Triage) reserve(full Finding) (g *Finding, old bool) {
 	return g, old
 }
 
-// Restore loads the groups of an earlier Triage, so that further hits are added to them.
+// Restore loads the findings of an earlier Triage, so that further hits are added to them.
 func (t *Triage) Restore(groups []*Finding) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -134,15 +134,15 @@ func (t *Triage) Restore(groups []*Finding) {
 	}
 }
 
-// shown returns a copy of the group with a Count of at least 1. A group from a checkpoint has a Count of zero until its episode has run again.
+// shown returns a copy of the finding with a Count of at least 1. A finding from a checkpoint has a Count of zero until its episode has run again.
 func (g *Finding) shown() Finding {
 	out := *g
 	out.Count = max(1, out.Count)
 	return out
 }
 
-// Groups returns a copy of all groups, in the order in which they were filed.
-func (t *Triage) Groups() []*Finding {
+// Findings returns a copy of all findings, in the order in which they were filed.
+func (t *Triage) Findings() []*Finding {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	out := make([]*Finding, len(t.groups))
@@ -153,8 +153,8 @@ func (t *Triage) Groups() []*Finding {
 	return out
 }
 
-// Checkpoint returns the groups to restore in a campaign that resumes at an episode. It leaves out the hits of that episode and of later ones, and
-// the groups that were not confirmed in time, because they will be found again.
+// Checkpoint returns the findings to restore in a campaign that resumes at an episode. It leaves out the hits of that episode and of later ones, and
+// the findings that were not confirmed in time, because they will be found again.
 func (t *Triage) Checkpoint(next int) []*Finding {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -173,7 +173,7 @@ func (t *Triage) Checkpoint(next int) []*Finding {
 	return out
 }
 
-// Settled reports whether a resumed campaign may skip an episode: each of its hits that Add has finished with is accepted, or is in a group that a
+// Settled reports whether a resumed campaign may skip an episode: each of its hits that Add has finished with is accepted, or is in a finding that a
 // checkpoint keeps.
 func (t *Triage) Settled(episode int) bool {
 	t.mu.Lock()

@@ -36,7 +36,7 @@ type failures struct {
 	reductions   atomic.Int32
 }
 
-// reported is a failure that has been filed in a group. text is its reproducer as it was filed.
+// reported is a failure that has been filed in a finding. text is its reproducer as it was filed.
 type reported struct {
 	proof
 	group *Finding
@@ -130,7 +130,7 @@ func (j traceRules) file(ctx context.Context, p proof) *Finding {
 		files = append(files, evidence.File{Name: outcome.TrialsFile, Data: samples})
 	}
 	g, err := j.saveSubject(j.origin, p.cause(), &Investigation{
-		Group: j.groupOf(&p), Result: resultOf(p.cause(), sha256.Sum256(f.Input.Text()), p.began), Files: files, Replay: j.replayCommand, Bug: bug,
+		Finding: j.findingOfProof(&p), Result: resultOf(p.cause(), sha256.Sum256(f.Input.Text()), p.began), Files: files, Replay: j.replayCommand, Bug: bug,
 	})
 	j.fail(err)
 	if tracked && facts.Counts && err == nil {
@@ -181,7 +181,7 @@ func (p *proof) cause() cause.Cause {
 	return c
 }
 
-func (j *job) groupOf(p *proof) Finding {
+func (j *job) findingOfProof(p *proof) Finding {
 	f, tally, class := p.failure, p.trial.Tally, p.trial.Table.Class
 	if p.asSeen {
 		class = judge.Fatal

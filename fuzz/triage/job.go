@@ -28,7 +28,7 @@ type rules interface {
 	// confirmSmaller tries a stage of a reduction, and reports whether it may replace the old proof. reduced is set for the result of a
 	// reduction that was not stopped.
 	confirmSmaller(_ context.Context, old *proof, small *subject.Failure, reduced bool) (_ proof, ok bool)
-	// file adds a failure to the group of its cause.
+	// file adds a failure to the finding of its cause.
 	file(context.Context, proof) *Finding
 }
 
@@ -105,7 +105,7 @@ func (j *job) isDue() bool {
 	return !j.format.Given && j.search.Err() == nil && sampled
 }
 
-// triage returns the group of a failure, or nil if it is a hit of a known bug.
+// triage returns the finding of a failure, or nil if it is a hit of a known bug.
 func (j *job) triage(ctx context.Context, f *subject.Failure) *Finding {
 	if f = j.screen(ctx, f); f == nil { // the failure before it in the queue may have become a known bug
 		return nil

@@ -22,7 +22,7 @@ const recheckEvery = 8
 
 // digestOf returns the key of a finding in [Memory].Inherited: a hash of its failure and of the steps that lead to it. It is empty if the memory
 // cannot apply.
-func (t *Triage) digestOf(f *finding) string {
+func (t *Triage) digestOf(f *caseCause) string {
 	empty := t.opts.Memory.Build == "" || len(t.opts.Memory.Inherited) == 0
 	if empty || !t.asksReference(f) || f.cause.busy {
 		return ""

@@ -22,7 +22,7 @@ import (
 const mustSurvive = "The server keeps running and answering, and its state stays consistent."
 
 // pageOf builds the bug report for a finding, which shows its steps with the target's answers.
-func pageOf(f *finding) *bugpage.Page {
+func pageOf(f *caseCause) *bugpage.Page {
 	p := &bugpage.Page{
 		Setup:    "Each step 'node' starts a server with cluster-enabled yes. A 'puppet' is a scripted peer on the cluster bus.",
 		Expected: mustSurvive, Actual: f.cause.Title,
@@ -122,8 +122,8 @@ func (t *Triage) plainBug(ca cause.Cause, found *Investigation) *tracker.Bug {
 	if text := found.Files[0].Data; tracker.KindOf(text) != "" && !strings.HasSuffix(found.Files[0].Name, ".log") {
 		b = tracker.OfText(text)
 	}
-	b.Cause, b.Signature, b.Title = ca.Key(), found.Group.Signature, tracker.Title(nil, ca.Title)
-	b.Hits, b.Runs = found.Group.Confirmed, found.Group.Times
+	b.Cause, b.Signature, b.Title = ca.Key(), found.Finding.Signature, tracker.Title(nil, ca.Title)
+	b.Hits, b.Runs = found.Finding.Confirmed, found.Finding.Times
 	b.Page = &bugpage.Page{Steps: string(b.Text), Expected: mustSurvive, Actual: ca.Title}
 	t.addCommand(b)
 	for _, file := range found.Files {

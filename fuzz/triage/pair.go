@@ -147,7 +147,7 @@ func (j sheetRules) differs() bool {
 }
 
 func (j sheetRules) prove(ctx context.Context, seen *subject.Failure) proof {
-	f, ruled := findingOf(seen), j.origin.judged.outcome
+	f, ruled := caseCauseOf(seen), j.origin.judged.outcome
 	f.once = ruled == outcome.Different || !fails(ruled)
 	f.reduced, _ = cut(f.original, f.result)
 	for _, v := range f.result.Causes {
@@ -170,7 +170,7 @@ func (j sheetRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 }
 
 func (j sheetRules) confirmSmaller(ctx context.Context, _ *proof, smaller *subject.Failure, _ bool) (_ proof, ok bool) {
-	small, sheet := findingOf(smaller), j.origin.judged
+	small, sheet := caseCauseOf(smaller), j.origin.judged
 	small.result = sheet.shownIn(small.reduced, runner.Decide(ctx, small.reduced, sheet.seeded(j.origin.runSeed()), nil))
 	return j.proofOf(small), small.result != nil && ctx.Err() == nil
 }

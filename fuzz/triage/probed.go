@@ -90,5 +90,5 @@ func (t *turnless) Investigate(context.Context, context.Context, int) (*Investig
 			files = append(files, evidence.File{Name: "target-" + node + ".log", Data: []byte(failed.Logs[node])})
 		}
 	}
-	return &Investigation{Group: g, Result: ResultOf(t, sha256.Sum256(text), t.began), Files: files, Replay: t.Engine.Format().Replay}, nil
+	return &Investigation{Finding: g, Result: ResultOf(t, sha256.Sum256(text), t.began), Files: files, Replay: t.Engine.Format().Replay}, nil
 }

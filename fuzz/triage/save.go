@@ -21,9 +21,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
-// This file is the one way in which a finding becomes a group with a folder, whatever its input: identify, apply the baseline, track and publish.
+// This file is the one way in which a failure becomes a [Finding] with a folder, whatever its input: identify, apply the baseline, track and publish.
 
-// identify sets a group's cause and title, and the seed and episode of its first hit. It returns the cause as the group names it, which may have a
+// identify sets a finding's cause and title, and the seed and episode of its first hit. It returns the cause as the finding names it, which may have a
 // prefix such as "unconfirmed".
 func (g *Finding) identify(c cause.Cause, origin Candidate, res *verdict.Result) cause.Cause {
 	c = g.named(c)
@@ -31,7 +31,7 @@ func (g *Finding) identify(c cause.Cause, origin Candidate, res *verdict.Result)
 	return c
 }
 
-// applyBaseline sets g.Known to the reason why the baseline accepts the group, if it does. With --update-baseline, the parts of the group's cause are
+// applyBaseline sets g.Known to the reason why the baseline accepts the finding, if it does. With --update-baseline, the parts of the finding's cause are
 // first added to the baseline.
 func (t *Triage) applyBaseline(g *Finding, parts []verdict.Cause) {
 	if g.Learnable() && !(t.reference == refkind.OtherBuild && g.Ruling.IsInherited()) {
@@ -54,7 +54,7 @@ func reasonToAccept(b *baseline.Baseline, parts []verdict.Cause) (reason string)
 	return reason
 }
 
-// rejudge applies the current baseline to a group by its cause alone. It is for a group without a case: one that was restored by --resume, or one that
+// rejudge applies the current baseline to a finding by its cause alone. It is for a finding without a case: one that was restored by --resume, or one that
 // a [Subject] has produced.
 func (t *Triage) rejudge(g *Finding) {
 	neverAccepted := g.Kind != causekey.Divergence && g.Kind != cause.Invariant
@@ -65,7 +65,7 @@ func (t *Triage) rejudge(g *Finding) {
 	t.applyBaseline(g, []verdict.Cause{{Key: key, General: g.General, Title: g.Title}})
 }
 
-// excuseBug marks a group as known if it matches a known bug of the reference. If the reference is not one of the builds whose answers were recorded,
+// excuseBug marks a finding as known if it matches a known bug of the reference. If the reference is not one of the builds whose answers were recorded,
 // that holds only once the target has been tried on the same input.
 func (t *Triage) excuseBug(g *Finding) {
 	if g.Bug != "" && !(t.opts.Unrecorded && g.Ruling == outcome.ReferenceFails) {
@@ -73,11 +73,11 @@ func (t *Triage) excuseBug(g *Finding) {
 	}
 }
 
-// knownBug begins the reason of a group that a bug of the reference excuses.
+// knownBug begins the reason of a finding that a bug of the reference excuses.
 const knownBug = "a known bug of the reference: "
 
-// publish counts a hit of the group that full describes. If that group exists already, old is set. Otherwise it gets a folder, named after the cause
-// c, and is announced. files returns what goes into that folder, and sets the group's Path and Replay.
+// publish counts a hit of the finding that full describes. If that finding exists already, old is set. Otherwise it gets a folder, named after the cause
+// c, and is announced. files returns what goes into that folder, and sets the finding's Path and Replay.
 func (t *Triage) publish(full Finding, c cause.Cause, res *verdict.Result, files func(*Finding) ([]evidence.File, error)) (g *Finding, old bool, _ error) {
 	if g, old = t.reserve(full); old {
 		return g, true, nil
@@ -96,7 +96,7 @@ func (t *Triage) publish(full Finding, c cause.Cause, res *verdict.Result, files
 	return g, false, nil
 }
 
-// announce fills a reserved group from full, adds it to [Triage.Groups], and calls OnGroup.
+// announce fills a reserved finding from full, adds it to [Triage.Findings], and calls OnFinding.
 func (t *Triage) announce(g *Finding, full Finding, res *verdict.Result) {
 	t.announcing.Lock()
 	defer t.announcing.Unlock()
@@ -107,12 +107,12 @@ func (t *Triage) announce(g *Finding, full Finding, res *verdict.Result) {
 	*g = full
 	t.groups = append(t.groups, g)
 	t.mu.Unlock()
-	if t.opts.OnGroup != nil {
-		t.opts.OnGroup(full, res)
+	if t.opts.OnFinding != nil {
+		t.opts.OnFinding(full, res)
 	}
 }
 
-// writeFolder writes the files of a group and its finding.json, all or none.
+// writeFolder writes the files of a finding and its finding.json, all or none.
 func (t *Triage) writeFolder(g *Finding, files []evidence.File) error {
 	if err := os.MkdirAll(t.opts.Dir, 0o755); err != nil {
 		return fmt.Errorf("triage: %w", err)
@@ -134,13 +134,13 @@ func (t *Triage) writeFolder(g *Finding, files []evidence.File) error {
 	return nil
 }
 
-// findingFile holds the group of a finding, in its directory.
+// findingFile holds a [Finding], in its directory.
 const findingFile = "finding.json"
 
 func (g *Finding) marshal() []byte {
 	text, err := json.MarshalIndent(g, "", "  ")
 	if err != nil {
-		panic(err) // a group always marshals
+		panic(err) // a finding always marshals
 	}
 	return append(text, '\n')
 }

@@ -33,7 +33,7 @@ func (t *Triage) fileFaults(wanted func(*guard.Bug) bool) error {
 	if t.opts.Dir == "" || !guard.Pending() {
 		return nil
 	}
-	for _, g := range t.Groups() {
+	for _, g := range t.Findings() {
 		if g.Kind == causekey.TargetCrash && g.Outcome() == outcome.Different {
 			guard.Covered(g.Cause)
 		}
@@ -52,11 +52,11 @@ func (t *Triage) fileFaults(wanted func(*guard.Bug) bool) error {
 			bug.Page.Trigger = packetTrigger("send "+packettext.Absolute(f.Input), f.Input)
 		}
 		_, err := t.saveSubject(Candidate{Episode: noEpisode}, ca, &Investigation{
-			Group:  Finding{Confirmed: 1, Times: 1, Steps: 1},
-			Result: resultOf(ca, sha256.Sum256(text), time.Now()),
-			Files:  files,
-			Replay: func(path string) string { return evidence.CommandLine("replay", path, "--oracle", "recorded") },
-			Bug:    bug,
+			Finding: Finding{Confirmed: 1, Times: 1, Steps: 1},
+			Result:  resultOf(ca, sha256.Sum256(text), time.Now()),
+			Files:   files,
+			Replay:  func(path string) string { return evidence.CommandLine("replay", path, "--oracle", "recorded") },
+			Bug:     bug,
 		})
 		errs = append(errs, err)
 	}

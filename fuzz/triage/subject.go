@@ -28,8 +28,8 @@ type Subject interface {
 
 // Investigation is the result of [Subject.Investigate].
 type Investigation struct {
-	// Group must have the counts from [Ruled], the ruling from [Finding.Rule], and the fields Steps, Reduction and Bug. Triage fills in the rest.
-	Group Finding
+	// Finding must have the counts from [Ruled], the ruling from [Finding.Rule], and the fields Steps, Reduction and Bug. Triage fills in the rest.
+	Finding Finding
 	// Result is the entry for the campaign's log.
 	Result *verdict.Result
 	// Files go into the finding's directory. The first is the one to replay.
@@ -67,9 +67,9 @@ func (t *Triage) addSubject(ctx context.Context, c Candidate) (*Finding, error) 
 	return t.saveSubject(c, c.Subject.Cause(), found)
 }
 
-// saveSubject adds an investigation to the group of its cause, which it creates if necessary.
+// saveSubject adds an investigation to the finding of its cause, which it creates if necessary.
 func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) (*Finding, error) {
-	g := &found.Group
+	g := &found.Finding
 	ca = g.identify(ca, c, found.Result)
 	t.excuseBug(g)
 	t.rejudge(g)
@@ -80,11 +80,11 @@ func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) 
 	return t.publishOrShorten(ca, found)
 }
 
-// publishOrShorten publishes an investigation whose group is filled in. If that group exists already, it gets the new files only if their input is
+// publishOrShorten publishes an investigation whose finding is filled in. If that finding exists already, it gets the new files only if their input is
 // much shorter.
 func (t *Triage) publishOrShorten(ca cause.Cause, found *Investigation) (*Finding, error) {
-	found.Result.Seed = found.Group.Seed
-	g, old, err := t.publish(found.Group, ca, found.Result, func(g *Finding) ([]evidence.File, error) {
+	found.Result.Seed = found.Finding.Seed
+	g, old, err := t.publish(found.Finding, ca, found.Result, func(g *Finding) ([]evidence.File, error) {
 		g.Path = filepath.Join(g.Dir, found.Files[0].Name)
 		g.Replay, g.Seal = found.Replay(evidence.Absolute(g.Path)), t.opts.Seal
 		return found.Files, nil
@@ -95,12 +95,12 @@ func (t *Triage) publishOrShorten(ca cause.Cause, found *Investigation) (*Findin
 	return g, err
 }
 
-// shorten gives a group the files of a later investigation whose input has at most half as many steps, and fails as reliably.
+// shorten gives a finding the files of a later investigation whose input has at most half as many steps, and fails as reliably.
 func (t *Triage) shorten(g *Finding, found *Investigation) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	later := &found.Group
-	// The log has printed the group's replay command already, so the new files must include the file that this command names.
+	later := &found.Finding
+	// The log has printed the finding's replay command already, so the new files must include the file that this command names.
 	hasFile := slices.ContainsFunc(found.Files, func(f evidence.File) bool { return f.Name == filepath.Base(g.Path) })
 	lessReliable := later.Confirmed == 0 || later.Confirmed*g.Times < g.Confirmed*later.Times
 	noImprovement := 2*later.Steps > g.Steps || lessReliable

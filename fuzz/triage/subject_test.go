@@ -24,7 +24,7 @@ func (in judgedInput) Investigate(context.Context, context.Context, int) (*triag
 	g := triage.Ruled(judge.Tally{Ruling: judge.Confirmed, Hits: in.hits, Runs: 3}, judge.Broken)
 	g.Steps = in.steps
 	return &triage.Investigation{
-		Group: g, Result: triage.ResultOf(in, [32]byte{}, time.Now()),
+		Finding: g, Result: triage.ResultOf(in, [32]byte{}, time.Now()),
 		Files: []evidence.File{{Name: "input", Data: fmt.Append(nil, in.steps)}}, Replay: func(path string) string { return path },
 	}, nil
 }

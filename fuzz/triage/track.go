@@ -59,13 +59,13 @@ const onlyListed = "--failures-only lists changed answers"
 
 func (t *Triage) onlyLists(k cause.Kind) bool { return t.opts.FailuresOnly && k == causekey.Divergence }
 
-// counts reports whether a group fails the campaign, because it is a confirmed failure or difference of the target.
+// counts reports whether a finding fails the campaign, because it is a confirmed failure or difference of the target.
 func (t *Triage) counts(g *Finding) bool {
 	return outcome.PolicyFor(t.reference).Exit(g.Outcome()) == outcome.ExitDifferent && !g.Kind.OfOracle()
 }
 
-// track gives a group its bug report ([Finding].Page), and with --bugs files its bug in the collection, unless that is done already. A hit of an open
-// bug is ruled a duplicate. track returns the files that the bug adds to the group's folder.
+// track gives a finding its bug report ([Finding].Page), and with --bugs files its bug in the collection, unless that is done already. A hit of an open
+// bug is ruled a duplicate. track returns the files that the bug adds to the finding's folder.
 func (t *Triage) track(g *Finding, found *tracker.Bug) []evidence.File {
 	if g.Kind.OfOracle() {
 		return nil
@@ -101,7 +101,7 @@ func (t *Triage) track(g *Finding, found *tracker.Bug) []evidence.File {
 	return found.Files()
 }
 
-// isFirstInherited reports whether a group is a failure of the server's process, other than a hang, that the reference has too, and that the campaign
+// isFirstInherited reports whether a finding is a failure of the server's process, other than a hang, that the reference has too, and that the campaign
 // has not met before.
 func (t *Triage) isFirstInherited(g *Finding) bool {
 	t.mu.Lock()
@@ -128,7 +128,7 @@ func (t *Triage) isUnprovenHit(g *Finding, found *tracker.Bug) bool {
 
 // isOpenBug reports whether a finding is a stored bug: it has the same row in the table of known bugs, or the same symptom and trigger. Such a finding
 // needs no trial and no reduction.
-func (t *Triage) isOpenBug(f *finding) bool {
+func (t *Triage) isOpenBug(f *caseCause) bool {
 	if !t.bugs.IsStored() || f.cause.Kind.OfOracle() {
 		return false
 	}
@@ -151,7 +151,7 @@ func (t *Triage) withTrigger(b *tracker.Bug) *tracker.Bug {
 	return b
 }
 
-// resume adds the bug of a restored group to the collection. It skips a folder that cannot be read.
+// resume adds the bug of a restored finding to the collection. It skips a folder that cannot be read.
 func (t *Triage) resume(g *Finding) {
 	if t.opts.Bugs == nil || !t.counts(g) && !g.Ruling.IsInherited() {
 		return

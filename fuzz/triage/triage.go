@@ -141,8 +141,8 @@ type Options struct {
 	Seal                   string   // see [Finding]
 	// Command is the subcommand in replay commands. It defaults to "replay".
 	Command string
-	// OnGroup, if set, is called with every new group and the result of its reduced case, one call at a time.
-	OnGroup func(g Finding, res *verdict.Result)
+	// OnFinding, if set, is called with every new finding and the result of its reduced case, one call at a time.
+	OnFinding func(g Finding, res *verdict.Result)
 }
 
 // Triage collects candidates into groups, one [Finding] for each bug. It is safe for concurrent use.
@@ -157,7 +157,7 @@ type Triage struct {
 	// reference is the kind of the campaign's reference. An engine may run its inputs without that reference; see [job.inputReference].
 	reference refkind.Kind
 
-	announcing sync.Mutex // orders the calls of OnGroup
+	announcing sync.Mutex // orders the calls of OnFinding
 	byText     sync.Map   // maps the text of a note or a cause to its *seen
 	register   register.Register
 	bugs       *tracker.Collection // Options.Bugs, or an in-memory collection
@@ -285,7 +285,7 @@ func (c *Candidate) Severity() causekey.Severity {
 	return causekey.SeverityOf(cmp.Or(c.Key, string(c.Kind)+" "+c.Note))
 }
 
-// Add confirms, reduces and files a candidate, unless it is another hit of a finding. It returns a copy of the group, or nil for a
+// Add confirms, reduces and files a candidate, unless it is another hit of a finding. It returns a copy of the finding, or nil for a
 // Failure that [Triage.Screen] would now set aside. If ctx ends, the candidate is filed as after [Triage.Stop].
 // The error is about an invalid candidate or a file.
 func (t *Triage) Add(ctx context.Context, c Candidate) (g *Finding, err error) {
@@ -301,7 +301,7 @@ func (t *Triage) Add(ctx context.Context, c Candidate) (g *Finding, err error) {
 		case c.Subject != nil:
 			return t.addSubject(ctx, c)
 		case c.judged != nil:
-			return t.addFinding(ctx, &finding{cause: c.judged.cause, candidate: c, original: c.Case, result: c.Result})
+			return t.addFinding(ctx, &caseCause{cause: c.judged.cause, candidate: c, original: c.Case, result: c.Result})
 		}
 		return t.add(ctx, c)
 	}
@@ -333,7 +333,7 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Finding, *scenario.C
 		}
 		return nil, nil, fmt.Errorf("reduce: %s shows no fault: %s", c.Case.Path, why)
 	}
-	f := t.reduce(ctx, &finding{cause: causes[0], candidate: c, original: original, result: res, alone: alone, alwaysReduce: true})
+	f := t.reduce(ctx, &caseCause{cause: causes[0], candidate: c, original: original, result: res, alone: alone, alwaysReduce: true})
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}

@@ -72,7 +72,7 @@ func TestFinding(t *testing.T) {
 	var reported []triage.Finding
 	tri := newTriage(t, nil, moved, func(o *triage.Options) {
 		o.TargetFlag = "debian:redis@7.0"
-		o.OnGroup = func(g triage.Finding, _ *verdict.Result) { reported = append(reported, g) }
+		o.OnFinding = func(g triage.Finding, _ *verdict.Result) { reported = append(reported, g) }
 	})
 	g := add(t, tri, triage.Candidate{
 		Case: steps("node a", "a SET key value", "a PING", "a GET foo", "a DBSIZE"),
@@ -147,7 +147,7 @@ func TestPromotion(t *testing.T) {
 	}
 }
 
-// A thousand hits of one bug make one group, and few of them are run.
+// A thousand hits of one bug make one finding, and few of them are run.
 func TestThousandHits(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
@@ -157,7 +157,7 @@ func TestThousandHits(t *testing.T) {
 			Case: steps("node a", "a GET foo"), Kind: causekey.Divergence, Note: fmt.Sprintf("GET: -MOVED %d, not nil", i),
 		})
 	}
-	if groups := tri.Groups(); len(groups) != 1 || groups[0].Count != 1000 {
+	if groups := tri.Findings(); len(groups) != 1 || groups[0].Count != 1000 {
 		t.Errorf("%d groups, %+v", len(groups), groups[0])
 	}
 	if tri.Runs() > 40 {
@@ -201,7 +201,7 @@ func TestOracleFaults(t *testing.T) {
 			if g.Kind != tc.kind || !strings.HasPrefix(g.Survival, tc.survival) || g.Confirmed == 0 {
 				t.Errorf("%+v", g)
 			}
-			groups := tri.Groups()
+			groups := tri.Findings()
 			if len(groups) != tc.groups {
 				t.Fatalf("%d groups: %+v\n%+v", len(groups), groups[0], groups[len(groups)-1])
 			}
@@ -299,7 +299,7 @@ func TestRestore(t *testing.T) {
 	c := triage.Candidate{Case: steps("node a", "a GET foo"), Kind: causekey.Divergence, Note: "GET: MOVED"}
 	add(t, first, c)
 	second := newTriage(t, nil, moved, nil)
-	second.Restore(first.Groups())
+	second.Restore(first.Findings())
 	if g := add(t, second, c); g.Count != 2 || second.Runs() != 0 {
 		t.Errorf("%+v after %d runs", g, second.Runs())
 	}
@@ -321,7 +321,7 @@ func TestConcurrentHits(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if groups := tri.Groups(); len(groups) != 1 || groups[0].Count != hits {
+	if groups := tri.Findings(); len(groups) != 1 || groups[0].Count != hits {
 		t.Errorf("%d groups, the first with %d hits", len(groups), groups[0].Count)
 	}
 }

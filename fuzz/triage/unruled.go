@@ -63,7 +63,7 @@ func (t *Triage) needsTrial(row register.Row) bool {
 		return t.reference == refkind.OtherBuild && !t.register.Reference.Has(row.Signature)
 	}
 	ca := causeOf(row)
-	return !slices.ContainsFunc(t.Groups(), func(g *Finding) bool {
+	return !slices.ContainsFunc(t.Findings(), func(g *Finding) bool {
 		indistinguishable := row.Signature.Vague() || strings.Contains(g.Cause, ca.Core) && !g.Signature.HasOtherFrames(row.Signature)
 		return g.Kind == ca.Kind && g.Outcome() == outcome.Different && indistinguishable
 	})
@@ -97,12 +97,12 @@ func (t *Triage) saveRow(row register.Row, trial judge.Trial) error {
 		return nil
 	}
 	found := &Investigation{
-		Group:  Ruled(trial.Tally, trial.Table.Class),
-		Result: &verdict.Result{Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: time.Now()},
-		Files:  []evidence.File{{Name: "target.log", Data: []byte(row.Log)}},
-		Replay: func(string) string { return "" },
+		Finding: Ruled(trial.Tally, trial.Table.Class),
+		Result:  &verdict.Result{Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: time.Now()},
+		Files:   []evidence.File{{Name: "target.log", Data: []byte(row.Log)}},
+		Replay:  func(string) string { return "" },
 	}
-	g := &found.Group
+	g := &found.Finding
 	g.Rule(trial.Outcome())
 	g.Signature, g.ReferenceFailed = row.Signature, trial.OfOtherSide() != ""
 	if row.Input.File != nil {

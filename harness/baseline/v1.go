@@ -11,7 +11,6 @@ import (
 
 // caseEntry is one accepted case.
 type caseEntry struct {
-	Line    int    // in the file, 1-based
 	Pattern string // path glob of cases: "redirect/*"
 	Product string // of the target: "redis", "valkey", "slotnode"
 	Version string // a prefix of the version's components, such as "8.0"; "*" matches any

@@ -37,8 +37,6 @@ type Cause struct {
 	Kind Kind
 	// Core names the fault itself. A smaller case that still shows it has the same kind and core.
 	Core string
-	// Mirror is the core of the same difference with its sides exchanged. Empty for all but differences.
-	Mirror string
 	// Trigger is the last packet or command before the finding, if the core alone would not distinguish two bugs. It is empty for a wrong
 	// reply to a command, and for a crash with a known location.
 	Trigger string

@@ -145,12 +145,9 @@ func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause 
 	first := differingParts(c, res, step)[0]
 	what, want, have := first.name, first.want, first.got
 	d := compare(want, have)
-	out := Cause{
-		Kind: causekey.Divergence, Core: coreOf(what, d.class), Mirror: coreOf(what, compare(have, want).class),
-		Title: title(what, d.got, d.want),
-	}
+	out := Cause{Kind: causekey.Divergence, Core: coreOf(what, d.class), Title: title(what, d.got, d.want)}
 	if d.header != "" && packetVerb(what) {
-		out.Core, out.Mirror = coreOf(anyPacket, d.header), coreOf(anyPacket, compare(have, want).header)
+		out.Core = coreOf(anyPacket, d.header)
 		return out
 	}
 	if d.state || packetVerb(what) {

@@ -20,7 +20,7 @@ func ofSnapshot(step *verdict.Step) (out []Cause) {
 		core := coreOf(step.Text, d.Want.Kind)
 		if !slices.ContainsFunc(out, func(c Cause) bool { return c.Core == core }) {
 			title := fmt.Sprintf("%s: %s: %s, not %s", step.Text, d.Want.Key(), d.Got.Value, d.Want.Value)
-			out = append(out, Cause{Kind: causekey.Divergence, Core: core, Mirror: core, Title: title})
+			out = append(out, Cause{Kind: causekey.Divergence, Core: core, Title: title})
 		}
 	}
 	if out == nil {

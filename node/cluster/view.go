@@ -13,7 +13,6 @@ import (
 type View struct {
 	Self         int // index of this node
 	State        bus.State
-	Size         int // masters that own slots
 	CurrentEpoch uint64
 	VoteEpoch    uint64 // lastVoteEpoch
 	Endpoint     Endpoint
@@ -22,32 +21,25 @@ type View struct {
 	Ranges       []OwnedRange
 	Shards       []ShardView
 	Open         []OpenSlot
-	Stats        Stats
 }
 
 // NodeView is one known node, this one too.
 type NodeView struct {
-	ID, ShardID  bus.ID
-	Flags        bus.NodeFlags
-	IP           string
-	Hostname     string // "": none announced
-	Nodename     string // human node name, "": none announced
-	Endpoint     string // preferred endpoint, for CLUSTER SHARDS
-	Port         int    // plain client port, 0: none
-	TLSPort      int    // 0: none
-	CPort        int
-	Master       int   // -1: a master, or a replica of an unknown master
-	Replicas     []int // of a master, in the order in which they became so
-	Created      Time
-	PingSent     Time // 0: no ping is outstanding
-	PongReceived Time
-	DataReceived Time
-	FailTime     Time
-	ConfigEpoch  uint64
-	ReplOffset   int64 // for this node the offset of the last Report
-	Slots        slot.Set
-	Reports      int // failure reports, outdated ones too
-	Out, In      *LinkView
+	ID, ShardID bus.ID
+	Flags       bus.NodeFlags
+	IP          string
+	Hostname    string // "": none announced
+	Nodename    string // human node name, "": none announced
+	Endpoint    string // preferred endpoint, for CLUSTER SHARDS
+	Port        int    // plain client port, 0: none
+	TLSPort     int    // 0: none
+	CPort       int
+	Master      int   // -1: a master, or a replica of an unknown master
+	Replicas    []int // of a master, in the order in which they became so
+	ReplOffset  int64 // for this node the offset of the last Report
+	Slots       slot.Set
+	Reports     int // failure reports, outdated ones too
+	Out, In     *LinkView
 }
 
 // Replica reports whether the node is a replica.
@@ -143,13 +135,11 @@ func (n *Node) sight(p *peer) Sight {
 func (n *Node) View() View {
 	v := View{
 		State:        n.state,
-		Size:         n.size,
 		CurrentEpoch: n.currentEpoch,
 		VoteEpoch:    n.lastVoteEpoch,
 		Endpoint:     n.set.Endpoint,
 		TLSCluster:   n.set.TLSCluster,
 		Nodes:        make([]NodeView, len(n.peers)),
-		Stats:        n.stats,
 	}
 	index := make(map[*peer]int, len(n.peers))
 	for i, p := range n.peers {
@@ -181,13 +171,11 @@ func (n *Node) viewPeer(p *peer, index map[*peer]int) NodeView {
 		ID: p.id, ShardID: p.shardID, Flags: p.flags,
 		IP: p.ip, Hostname: p.hostname, Nodename: p.nodename, Endpoint: n.endpoint(p),
 		Port: p.port, TLSPort: p.tlsPort, CPort: p.cport,
-		Master:  -1,
-		Created: p.created, PingSent: p.pingSent, PongReceived: p.pongReceived,
-		DataReceived: p.dataReceived, FailTime: p.failTime,
-		ConfigEpoch: p.configEpoch, ReplOffset: p.replOffset,
-		Slots:   *p.owned(),
-		Reports: len(p.reports),
-		Out:     viewLink(p.out), In: viewLink(p.in),
+		Master:     -1,
+		ReplOffset: p.replOffset,
+		Slots:      *p.owned(),
+		Reports:    len(p.reports),
+		Out:        viewLink(p.out), In: viewLink(p.in),
 	}
 	if p == n.myself {
 		v.ReplOffset = n.report.ReplOffset

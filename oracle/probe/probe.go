@@ -35,7 +35,6 @@ type Info struct {
 	PID     int
 	Port    uint16
 	Cluster bool // runs in cluster mode
-	RunID   string
 	// RedisVersion and OnceRedis are those of [oracle.Identity].
 	RedisVersion string
 	OnceRedis    bool
@@ -129,7 +128,6 @@ func parseInfo(text, name string) (Info, error) {
 		OnceRedis:    f["redis_version"] != "" && f["server_name"] == "" && own != "",
 		BuildID:      f["redis_build_id"],
 		Cluster:      f["redis_mode"] == "cluster" || f["server_mode"] == "cluster",
-		RunID:        f["run_id"],
 	}
 	var errs []error
 	number := func(field string, bits int) uint64 {

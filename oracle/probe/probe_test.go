@@ -9,7 +9,7 @@ func TestParseInfo(t *testing.T) {
 		text string
 		want Info
 	}{
-		"redis 8.6":  {"# Server\r\nredis_version:8.6.3\r\nredis_build_id:8cac\r\nredis_mode:cluster\r\nprocess_id:42\r\nrun_id:91\r\ntcp_port:20001\r\n", Info{"redis", "8.6.3", "8cac", 42, 20001, true, "91", "8.6.3", false}},
+		"redis 8.6":  {"# Server\r\nredis_version:8.6.3\r\nredis_build_id:8cac\r\nredis_mode:cluster\r\nprocess_id:42\r\nrun_id:91\r\ntcp_port:20001\r\n", Info{"redis", "8.6.3", "8cac", 42, 20001, true, "8.6.3", false}},
 		"valkey 9":   {"# Server\r\nredis_version:7.2.4\r\nserver_name:valkey\r\nvalkey_version:9.1.2\r\nserver_mode:standalone\r\nredis_mode:standalone\r\n", Info{Product: "valkey", Version: "9.1.2", RedisVersion: "7.2.4"}},
 		"fewest":     {"redis_version:1", Info{Product: "redis", Version: "1", RedisVersion: "1"}},
 		"other fork": {"redis_version:7.0.0\nserver_name:fork\n", Info{Product: "fork", Version: "7.0.0", RedisVersion: "7.0.0"}},

@@ -2,7 +2,6 @@ package process
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -30,8 +29,6 @@ type Hosting struct {
 	// Argv is the program and the arguments that make it a host. A directory of the run is appended, by which a later run can identify the
 	// process.
 	Argv []string
-	// Processes is how many hosts share the nodes. Zero means one per CPU.
-	Processes int
 }
 
 // host is a process that serves many nodes.
@@ -83,7 +80,7 @@ func (n *node) startIn(h *host, inc *incarnation, conf string) bool {
 
 // hostFor returns the host with the fewest nodes, or a new one if the limit allows.
 func (d *Driver) hostFor() (*host, error) {
-	most := cmp.Or(d.opt.Hosting.Processes, resources.CPUs())
+	most := resources.CPUs()
 	d.hosting.Lock()
 	defer d.hosting.Unlock()
 	var best *host

@@ -32,14 +32,10 @@ const (
 
 // Root is an unpacked set of packages.
 type Root struct {
-	Dir            string   // the directory that acts as /
-	Program        string   // the server's path inside it, "/usr/bin/redis-server"
-	Argv0          string   // "redis-server"
-	Package        string   // "redis-server"
-	PackageVersion string   // "5:8.6.3-1"
-	Suite          string   // "experimental"
-	Packages       []string // every unpacked package, as "name=version"
-	Digest         string   // "sha256:..." over every file of the root
+	Dir            string // the directory that acts as /
+	Program        string // the server's path inside it, "/usr/bin/redis-server"
+	PackageVersion string // "5:8.6.3-1"
+	Digest         string // "sha256:..." over every file of the root
 }
 
 // manifest is stored with a finished root. It lists the contents and the checksum of every file.
@@ -231,9 +227,7 @@ func load(dir string) (*Server, error) {
 		Source:  fmt.Sprintf("debian %s %s", m.Package, m.PackageVersion),
 		Digest:  "sha256:" + have[rel],
 		Root: &Root{
-			Dir: root, Program: "/" + m.Program, Argv0: filepath.Base(m.Program),
-			Package: m.Package, PackageVersion: m.PackageVersion, Suite: m.Suite,
-			Packages: m.Packages, Digest: "sha256:" + hex.EncodeToString(all.Sum(nil)),
+			Dir: root, Program: "/" + m.Program, PackageVersion: m.PackageVersion, Digest: "sha256:" + hex.EncodeToString(all.Sum(nil)),
 		},
 	}, nil
 }

@@ -71,7 +71,7 @@ type confirmed struct{ suspect }
 
 func (c confirmed) Investigate(ctx, reducing context.Context, times int) (*triage.Investigation, error) {
 	found, err := c.suspect.Investigate(ctx, reducing, times)
-	found.Group = triage.Finding{Confirmed: 1, Times: 1}
+	found.Finding = triage.Finding{Confirmed: 1, Times: 1}
 	return found, err
 }
 

@@ -28,14 +28,14 @@ func (f inheritedFault) Cause() cause.Cause {
 
 func (f inheritedFault) Investigate(ctx, _ context.Context, _ int) (*triage.Investigation, error) {
 	found := &triage.Investigation{
-		Group: triage.Finding{Confirmed: 1, Times: 1}, Result: triage.ResultOf(f, sha256.Sum256([]byte(f)), time.Now()),
+		Finding: triage.Finding{Confirmed: 1, Times: 1}, Result: triage.ResultOf(f, sha256.Sum256([]byte(f)), time.Now()),
 		Files: []evidence.File{{Name: "repro.schedule"}}, Replay: func(path string) string { return path },
 	}
 	select {
 	case <-time.After(confirmationTime):
-		found.Group.Rule(outcome.InheritedUnsafe)
+		found.Finding.Rule(outcome.InheritedUnsafe)
 	case <-ctx.Done():
-		found.Group.OutOfTime = true
+		found.Finding.OutOfTime = true
 	}
 	return found, nil
 }

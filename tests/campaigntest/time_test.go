@@ -30,7 +30,7 @@ func (s suspect) Investigate(ctx, _ context.Context, _ int) (*triage.Investigati
 		tally = judge.Tally{OutOfTime: true}
 	}
 	return &triage.Investigation{
-		Group: triage.Ruled(tally, judge.Broken), Result: triage.ResultOf(s, [32]byte{}, time.Now()),
+		Finding: triage.Ruled(tally, judge.Broken), Result: triage.ResultOf(s, [32]byte{}, time.Now()),
 		Files: []evidence.File{{Name: "input"}}, Replay: func(string) string { return "replay" },
 	}, nil
 }

@@ -66,5 +66,5 @@ func (s Sides) Blames(ctx context.Context, t *testing.T, found []triage.Candidat
 	if err := tri.Close(); err != nil {
 		t.Fatal(err)
 	}
-	return slices.ContainsFunc(tri.Groups(), func(g *triage.Finding) bool { return g.Outcome() == outcome.Different })
+	return slices.ContainsFunc(tri.Findings(), func(g *triage.Finding) bool { return g.Outcome() == outcome.Different })
 }

@@ -1,9 +1,6 @@
 package repotest
 
 import (
-	"bytes"
-	"go/ast"
-	"go/format"
 	"path"
 	"regexp"
 	"slices"
@@ -38,105 +35,17 @@ func TestFileLength(t *testing.T) {
 	}
 }
 
-// Every package says in one comment what it is and what it refuses to do.
-func TestPackageComments(t *testing.T) {
-	docs := map[string][]*goFile{} // folder -> files with a package comment
-	seen := map[string]bool{}
+// The linter demands a package comment, but not that there is only one. godoc would join several.
+func TestOnePackageComment(t *testing.T) {
+	first := map[string]string{}
 	for _, f := range goFiles(t) {
-		if f.isTest() {
+		if f.isTest() || f.ast.Doc == nil || f.generated() {
 			continue
 		}
-		dir := path.Dir(f.path)
-		seen[dir] = true
-		if f.ast.Doc != nil && !f.generated() {
-			docs[dir] = append(docs[dir], f)
+		if other, ok := first[path.Dir(f.path)]; ok {
+			t.Errorf("both %s and %s have a package comment", other, f.path)
 		}
-	}
-	for dir := range seen {
-		switch list := docs[dir]; {
-		case len(list) == 0:
-			t.Errorf("%s has no package comment: it says what the package is and what it refuses to do", dir)
-		case len(list) > 1:
-			t.Errorf("%s has a package comment in both %s and %s: godoc would join them", dir, list[0].path, list[1].path)
-		default:
-			name := list[0].ast.Name.Name
-			want := "Package " + name + " "
-			if name == "main" {
-				want = "Command "
-			}
-			text := list[0].ast.Doc.Text()
-			if name == "main" && strings.HasPrefix(text, strings.ToUpper(path.Base(dir)[:1])+path.Base(dir)[1:]+" ") {
-				continue // "Slotdiff starts ..."
-			}
-			if !strings.HasPrefix(text, want) {
-				t.Errorf("%s: the package comment begins with %q, not with %q", list[0].path, firstWords(text), want)
-			}
-		}
-	}
-}
-
-func firstWords(s string) string {
-	words := strings.Fields(s)
-	return strings.Join(words[:min(3, len(words))], " ")
-}
-
-// Exported identifiers of engines have a doc comment.
-func TestExportedAreDocumented(t *testing.T) {
-	for _, f := range goFiles(t) {
-		if f.isTest() || f.generated() || f.ast.Name.Name == "main" {
-			continue
-		}
-		for _, d := range f.ast.Decls {
-			switch d := d.(type) {
-			case *ast.FuncDecl:
-				if d.Doc == nil && d.Name.IsExported() && exportedReceiver(d) {
-					t.Errorf("%s: %s has no doc comment", f.at(d), d.Name.Name)
-				}
-			case *ast.GenDecl:
-				for _, s := range d.Specs {
-					if s, ok := s.(*ast.TypeSpec); ok && s.Name.IsExported() && d.Doc == nil && s.Doc == nil {
-						t.Errorf("%s: %s has no doc comment", f.at(s), s.Name.Name)
-					}
-				}
-			}
-		}
-	}
-}
-
-// interfaceMethods are documented by the interface of the standard library that
-// asks for them.
-var interfaceMethods = []string{
-	"String", "Error", "Unwrap", "Is", "Len", "Less", "Swap", "Push", "Pop", "Read", "Write", "Close",
-	"MarshalText", "UnmarshalText", "MarshalJSON", "UnmarshalJSON", "Format", "GoString", "Uint64",
-}
-
-func exportedReceiver(d *ast.FuncDecl) bool {
-	if d.Recv == nil {
-		return true
-	}
-	if slices.Contains(interfaceMethods, d.Name.Name) {
-		return false
-	}
-	typ := d.Recv.List[0].Type
-	if star, ok := typ.(*ast.StarExpr); ok {
-		typ = star.X
-	}
-	if ix, ok := typ.(*ast.IndexExpr); ok {
-		typ = ix.X
-	}
-	id, ok := typ.(*ast.Ident)
-	return ok && id.IsExported()
-}
-
-func TestGofmt(t *testing.T) {
-	t.Parallel()
-	for _, f := range goFiles(t) {
-		out, err := format.Source([]byte(f.src))
-		if err != nil {
-			t.Errorf("%s: %v", f.path, err)
-		} else if !bytes.Equal(out, []byte(f.src)) {
-			t.Errorf("%s is not gofmt'd", f.path)
-		}
+		first[path.Dir(f.path)] = f.path
 	}
 }
 

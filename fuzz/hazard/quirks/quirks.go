@@ -33,8 +33,6 @@ type Input struct {
 	Subscribed bool
 	// Slotted means that the receiver owns slots. Orphaned means that it is a replica with an unknown master.
 	Slotted, Orphaned bool
-	// Met are the nodes that the receiver may know, and Listed those in its nodes.conf. Only [Input.Hazard] uses them.
-	Met, Listed map[bus.ID]bool
 }
 
 // Peer is what the receiver knows of a node.
@@ -49,7 +47,6 @@ type Peer struct {
 // Quirk is one known bug of the oracle.
 type Quirk struct {
 	Name    string
-	Line    int    // in the file, 1-based
 	When    string // the terms as written
 	Version string // prefix of the version in whole numbers, "8.6.3"
 	Pattern string // the packet as a person writes it in a case
@@ -84,7 +81,7 @@ func fromTable(file string, table []*bugs.Bug) (*List, error) {
 			return nil, fmt.Errorf("%s:%d: %w", file, b.Line, err)
 		}
 		l.quirks = append(l.quirks, &Quirk{
-			Name: b.Name, Line: b.Line, When: b.Packet, Version: references.DefaultVersion, Pattern: b.Input,
+			Name: b.Name, When: b.Packet, Version: references.DefaultVersion, Pattern: b.Input,
 			Effect: string(b.Effect), Seen: b.What, Safe: b.Node, terms: terms,
 		})
 	}

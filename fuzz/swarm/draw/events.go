@@ -139,7 +139,6 @@ func (e *episode) happen(v *event) {
 	e.plan.Events, e.underway = append(e.plan.Events, o.Event), append(e.underway, o)
 	o.First = len(e.Steps)
 	v.add(e)
-	o.End = len(e.Steps)
 	e.underway = e.underway[:len(e.underway)-1]
 }
 

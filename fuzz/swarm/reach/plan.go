@@ -29,8 +29,8 @@ func (p *Plan) Add(m Mark) int {
 // Event is one occurrence of an event. It counts if it has proofs, and all hold.
 type Event struct {
 	Name string
-	// First and End are the indexes of its first step, and of the step after its last.
-	First, End int
+	// First is the index of its first step.
+	First int
 	// Before holds the marks of the state queries sent just before the event.
 	Before []int
 	Proofs []Proof

@@ -27,8 +27,6 @@ type Retry struct {
 	Plays int
 	// Cause names what a result shows. If it is nil, each case is a cause of its own.
 	Cause func(c *scenario.Case, r *verdict.Result) string
-	// All lifts the time limit of the retries until a failure has reproduced.
-	All bool
 }
 
 // Retries may begin for as long as the first pass took, and at least for minRetryTime. Once a failure has reproduced they only sort out
@@ -76,7 +74,7 @@ func (r *retries) inTime() bool {
 	if r.failed.Load() {
 		return time.Since(r.begun) < r.budget/2
 	}
-	return r.Again.All || time.Since(r.begun) < r.budget
+	return time.Since(r.begun) < r.budget
 }
 
 // confirm retries the cases of one cause until one fails again. If ctx ends, a case that was only too slow gets no result: a busy

@@ -55,7 +55,7 @@ type Finding struct {
 	// ReferenceFailed is set if the reference has failed in any run of the saved input, or with the same Signature on any input. The bug may then be
 	// in a released build.
 	ReferenceFailed bool `json:"reference_failed,omitempty"`
-	// Noise is how often the reference changed its own answer, if that variation explains the target's answer. If Noise is not zero, the group says
+	// Noise is how often the reference changed its own answer, if that variation explains the target's answer. If Noise is not zero, the finding says
 	// nothing about the target.
 	Noise int `json:"noise"`
 	// Ruling is the outcome that follows from the other side's behavior on the same input, such as "inherited". It is empty if the failure is the
@@ -65,11 +65,11 @@ type Finding struct {
 	Remembered bool `json:"remembered,omitempty"`
 	// Known is the reason why the difference is accepted, if it is.
 	Known string `json:"known,omitempty"`
-	// Bug names the bug of the reference that excuses the group, if one does. Known is then set too.
+	// Bug names the bug of the reference that excuses the finding, if one does. Known is then set too.
 	Bug string `json:"reference_bug,omitempty"`
 	// Inherited names the known bug of Redis that the input triggers. It excuses nothing, but bugs that only the target has are listed first.
 	Inherited string `json:"inherited_bug,omitempty"`
-	// BugID is the id of the group's bug in the campaign's collection of bugs. It is empty unless the group fails the campaign, or is a duplicate of
+	// BugID is the id of the finding's bug in the campaign's collection of bugs. It is empty unless the finding fails the campaign, or is a duplicate of
 	// an open bug.
 	BugID string `json:"bug_id,omitempty"`
 	// Page describes the bug for a bug report. It is empty for a failure of the reference, and may be missing in a stored group.
@@ -82,7 +82,7 @@ type Finding struct {
 	Pipeline string `json:"pipeline,omitempty"`
 }
 
-// Ruled returns a group with the counts of a trial. A crash or a hang that no rerun has shown still counts as confirmed once, by the run that first
+// Ruled returns a finding with the counts of a trial. A crash or a hang that no rerun has shown still counts as confirmed once, by the run that first
 // showed it, unless the trial was inconclusive.
 func Ruled(t judge.Tally, class judge.Class) Finding {
 	g := Finding{Confirmed: t.Hits, Times: t.Runs, Rates: t.Rates, Returned: t.Returned, ReferenceFailed: class != judge.Difference && t.Shared > 0}
@@ -98,7 +98,7 @@ func Ruled(t judge.Tally, class judge.Class) Finding {
 	return g
 }
 
-// Rule sets the ruling of a group. If the ruling blames neither side, Rule also sets Noise, which finding.json shows too.
+// Rule sets the ruling of a finding. If the ruling blames neither side, Rule also sets Noise, which finding.json shows too.
 func (g *Finding) Rule(o outcome.Outcome) {
 	g.Ruling = o
 	switch o {
@@ -107,14 +107,14 @@ func (g *Finding) Rule(o outcome.Outcome) {
 	}
 }
 
-// Doubt marks a difference between two builds as rare if the trial t says so, and the group has no other ruling.
+// Doubt marks a difference between two builds as rare if the trial t says so, and the finding has no other ruling.
 func (g *Finding) Doubt(t judge.Tally) {
 	if g.Ruling == "" && g.ruling() == judge.Unconfirmed && t.Ruling == judge.Rare {
 		g.Ruling = outcome.Rare
 	}
 }
 
-// Outcome returns what each hit of the group counts as.
+// Outcome returns what each hit of the finding counts as.
 func (g *Finding) Outcome() outcome.Outcome {
 	switch ruling := g.ruling(); {
 	case g.Known != "" && g.Bug != "":
@@ -149,7 +149,7 @@ func (g *Finding) ruling() judge.Ruling {
 	return judge.Standing(g.Ruling, g.Noise > 0 || g.Bug != "" && !g.Kind.OfOracle(), g.Reproducible())
 }
 
-// Verdict returns the verdict under which a report shows the group. It does not take --new into account.
+// Verdict returns the verdict under which a report shows the finding. It does not take --new into account.
 func (g *Finding) Verdict() verdict.Verdict {
 	switch {
 	case g.Known != "" || g.Ruling == outcome.Duplicate || g.ruling() == judge.Noise:
@@ -168,7 +168,7 @@ const (
 	noiseWord       = "noise "
 )
 
-// named returns c with "unconfirmed " or "noise " before its name if the group has that ruling, and otherwise c as it is.
+// named returns c with "unconfirmed " or "noise " before its name if the finding has that ruling, and otherwise c as it is.
 func (g *Finding) named(c cause.Cause) cause.Cause {
 	ruled := *g
 	ruled.Kind = c.Kind
@@ -181,11 +181,11 @@ func (g *Finding) named(c cause.Cause) cause.Cause {
 	return c
 }
 
-// key identifies a group by its ruling and its bug id or cause. The cause alone is not enough: in a group that was read from disk, it may lack the
+// key identifies a finding by its ruling and its bug id or cause. The cause alone is not enough: in a finding that was read from disk, it may lack the
 // prefix "unconfirmed " or "noise ".
 func (g *Finding) key() string { return fmt.Sprint(g.ruling(), cmp.Or(g.BugID, g.Cause)) }
 
-// folder returns the name of the group's directory, given its cause c. The cause alone is not enough: a new failure may have the same cause as an
+// folder returns the name of the finding's directory, given its cause c. The cause alone is not enough: a new failure may have the same cause as an
 // inherited one, and so may two different bugs.
 func (g *Finding) folder(c cause.Cause) string {
 	if g.BugID != "" {
@@ -197,17 +197,17 @@ func (g *Finding) folder(c cause.Cause) string {
 	return c.Slug()
 }
 
-// Learnable reports whether a baseline can accept the group: it is a confirmed difference of the target, and no crash or hang.
+// Learnable reports whether a baseline can accept the finding: it is a confirmed difference of the target, and no crash or hang.
 func (g *Finding) Learnable() bool {
 	confirmed := g.Reproducible() && g.Noise == 0 && g.Ruling != outcome.Undecided
 	return confirmed && (g.Kind == causekey.Divergence || g.Kind == cause.Invariant)
 }
 
-// Severity returns the severity of the group's cause.
+// Severity returns the severity of the finding's cause.
 func (g *Finding) Severity() causekey.Severity {
 	return causekey.SeverityOf(strings.Replace(g.Cause, unconfirmedWord, "", 1))
 }
 
-// Public reports whether the group's failure may be shown in a public log, in a run that has a reference. A failure that may be in a released build
+// Public reports whether the finding's failure may be shown in a public log, in a run that has a reference. A failure that may be in a released build
 // could be a vulnerability, and is not public.
 func (g *Finding) Public() bool { return judge.Public(g.Outcome(), refkind.Trusted, g.ReferenceFailed) }
