@@ -78,7 +78,7 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 				return engine, nil
 			},
 			LeftOut: func() []string {
-				leftOut, _ := engine.Scope()
+				leftOut := engine.LeftOut
 				return leftOut
 			},
 			Adjust: func(_ campaign.Env, opts *campaign.Options) {

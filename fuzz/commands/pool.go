@@ -30,7 +30,7 @@ func NewParallel(opts Options, n int) campaign.Engine {
 }
 
 // Learn adds the commands that the reference has gained, and must precede the first episode.
-func (p *pool) Learn(reference cmdgen.CallCatalog) {
+func (p *pool) Learn(reference *cmdgen.Catalog) {
 	catalog := reference.ForSwarm().ForStreams()
 	for _, e := range p.all {
 		e.catalog = catalog

@@ -96,9 +96,6 @@ func (e *Engine) Adjust(opts *campaign.Options, flags ...string) {
 	e.Replay = func(path string) string { return evidence.CommandLine(append([]string{"replay", path}, flags...)...) }
 }
 
-// Scope returns LeftOut and Favored.
-func (e *Engine) Scope() (leftOut, favored []string) { return e.LeftOut, e.Favored }
-
 // AllowAdditions makes the engine pass commands and directives that only the target lists, as --allow-additions does.
 func (e *Engine) AllowAdditions() { e.gains.allowed = true }
 

@@ -41,7 +41,7 @@ import (
 // OpenOptions say what an engine runs.
 type OpenOptions struct {
 	// Describe asks each server for its commands and directives.
-	Describe func(context.Context, ...oracle.Driver) []*drive.Description
+	Describe func(context.Context, ...oracle.Driver) []*drive.Server
 	// File, if not empty, has the trace that every episode runs.
 	File string
 	// Seeded makes each trace follow from its seed alone. Otherwise it is biased toward coverage that earlier traces have not reached.
@@ -65,10 +65,8 @@ func Open(ctx context.Context, env campaign.Env, o OpenOptions) (_ *Engine, err 
 		return nil, err
 	}
 	drivers := slices.DeleteFunc([]oracle.Driver{env.Target, env.Oracle}, func(d oracle.Driver) bool { return d == nil })
-	var servers []*drive.Server
-	for _, described := range o.Describe(ctx, drivers...) {
-		s := drive.NewServer(described)
-		servers = append(servers, s)
+	servers := o.Describe(ctx, drivers...)
+	for _, s := range servers {
 		found, err := feature.Of(ctx, s.Driver)
 		if err != nil {
 			return nil, err
@@ -101,7 +99,7 @@ func ProbeClock(ctx context.Context, env campaign.Env, o OpenOptions) error {
 	if _, err := (&drive.Server{Driver: env.Target, Server: env.Server, Hook: env.Hook}).Startable(ctx).Probe(ctx); err != nil {
 		return err
 	}
-	s := drive.NewServer(o.Describe(ctx, env.Target)[0])
+	s := o.Describe(ctx, env.Target)[0]
 	s.Server = env.Server
 	s.Prepare(ctx)
 	_, err := s.Probeable(ctx, nil).Probe(ctx)

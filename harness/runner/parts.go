@@ -36,7 +36,7 @@ func (r *run) side(role verdict.Source, d oracle.Driver) execute.SideConfig {
 	if r.cfg.retry && r.cfg.referenceKind() != refkind.OtherBuild {
 		waits, failures = new(execute.WaitRecord), nil
 	}
-	r.builders[role] = execute.NewSubstitute(r.plan, method, execute.SubstituteTarget{Server: probed.Server, Hook: hook, Failures: failures})
+	r.builders[role] = execute.NewBuilder(r.plan, method, execute.BuildTarget{Server: probed.Server, Hook: hook, Failures: failures})
 	side.Server, side.Builder, side.Waits = probed.Server, r.builders[role], waits
 	if method != plan.WithHook {
 		side.Server.Missing |= probed.Late

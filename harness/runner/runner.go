@@ -58,11 +58,11 @@ func prepare(source *scenario.Case, cfg attempt) prepared {
 type run struct {
 	prepared
 	cfg      attempt
-	foreign  bool                                   // the case's recorded answers need not hold for this oracle
-	builders map[verdict.Source]*execute.Substitute // set up the topology; only for sides that were probed
-	missing  feature.Set                            // what the case needs and a side lacks
-	setUp    []execute.SideConfig                   // the configuration of each side; the oracle's first, if there is one
-	sides    *execute.Lockstep                      // nil until the case is known to run
+	foreign  bool                                // the case's recorded answers need not hold for this oracle
+	builders map[verdict.Source]*execute.Builder // set up the topology; only for sides that were probed
+	missing  feature.Set                         // what the case needs and a side lacks
+	setUp    []execute.SideConfig                // the configuration of each side; the oracle's first, if there is one
+	sides    *execute.Lockstep                   // nil until the case is known to run
 	judge    *compare.Judge
 	facts    *state.Comparison // the comparison of the last snapshot of all nodes
 	res      *verdict.Result
@@ -131,7 +131,7 @@ func mayBeTiming(r *verdict.Result) bool {
 func newRun(p prepared, cfg attempt) *run {
 	c := p.c.Case
 	foreign := !cfg.Explore && cfg.Target != nil && isForeign(c, cfg.Oracle) || cfg.referenceKind() == refkind.OtherBuild && cfg.Oracle != nil
-	r := &run{prepared: p, cfg: cfg, foreign: foreign, builders: map[verdict.Source]*execute.Substitute{}, res: &verdict.Result{
+	r := &run{prepared: p, cfg: cfg, foreign: foreign, builders: map[verdict.Source]*execute.Builder{}, res: &verdict.Result{
 		Case: c.Name(), Scenario: cmp.Or(c.Header.Scenario, contract.NoScenario), Contract: c.Header.Contract,
 		Mode: cfg.Mode, Seed: cfg.Seed, Started: time.Now(), CaseText: scenario.Format(c),
 		Sides: map[verdict.Source]*verdict.Side{}, Planned: len(p.c.Steps),

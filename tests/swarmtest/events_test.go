@@ -23,7 +23,7 @@ import (
 // Redis lists fewer links right after the step that the event cut-bus draws.
 func TestCutBusCutsALink(t *testing.T) {
 	t.Parallel()
-	s := drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0])
+	s := vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0]
 	var cuts atomic.Int64
 	s = behindProxy(t, s, fault{"DEBUG", func(s *session, args []string) [][]string {
 		if args[1] == "CLUSTERLINK" {
@@ -51,10 +51,10 @@ func TestDamagedPayloads(t *testing.T) {
 	t.Parallel()
 	token, node := reach.EventToken("damaged-payload"), oracletest.Bundled(t)
 	menuOf := func(s *drive.Server) *draw.Menu { return draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes[:1]}) }
-	if slices.Contains(menuOf(drive.NewServer(vocabulary.ForSwarm(t.Context(), node)[0])).Tokens(), token) {
+	if slices.Contains(menuOf(vocabulary.ForSwarm(t.Context(), node)[0]).Tokens(), token) {
 		t.Error("every campaign has the event")
 	}
-	s := drive.NewServer(vocabulary.ForSwarmAlone(t.Context(), node)[0])
+	s := vocabulary.ForSwarmAlone(t.Context(), node)[0]
 	seeds := &seedsByEvent{menu: menuOf(s), found: map[string][]uint64{}}
 	seed, ok := seeds.get(token, 0)
 	if !ok {
@@ -156,7 +156,7 @@ func TestUsedStateHasEveryEncoding(t *testing.T) {
 			}
 		}
 	}
-	res, err := poolOf(t, drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0]), nil).Run(t.Context(), tr, drive.Options{})
+	res, err := poolOf(t, vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0], nil).Run(t.Context(), tr, drive.Options{})
 	if err != nil || res.Violations != nil {
 		t.Fatal(res.Violations, err)
 	}

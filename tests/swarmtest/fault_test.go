@@ -110,7 +110,7 @@ func (s *session) serve(f fault) {
 // serverWith returns the bundled node with a fault, which may be zero.
 func serverWith(t *testing.T, f fault) *drive.Server {
 	t.Helper()
-	return behindProxy(t, drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Bundled(t))[0]), f)
+	return behindProxy(t, vocabulary.ForSwarm(t.Context(), oracletest.Bundled(t))[0], f)
 }
 
 // behindProxy gives s a fault, which may be zero.

@@ -31,7 +31,7 @@ var references = map[string]string{"redis": "8.6", "valkey": "9"}
 // virtualPool returns a pool whose servers take turns.
 func virtualPool(t testing.TB, d oracle.Driver) *drive.Pool {
 	t.Helper()
-	p := poolOf(t, drive.NewServer(vocabulary.ForSwarm(t.Context(), d)[0]), nil)
+	p := poolOf(t, vocabulary.ForSwarm(t.Context(), d)[0], nil)
 	library, err := p.Server.Startable(t.Context()).Probe(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -53,7 +53,7 @@ func TestScriptsShowTheirBugs(t *testing.T) {
 			"other/c do CLUSTER SETSLOT 7365 IMPORTING @id:master\nother/c do ASKING\nother/c do SET {c}k v\n",
 		},
 	}
-	s, server, dir := drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0]), oracletest.Binary(t).Argv, t.TempDir()
+	s, server, dir := vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0], oracletest.Binary(t).Argv, t.TempDir()
 	s.Prepare(t.Context())
 	parallel.Repeat(t.Context(), 2*len(rows), len(rows), func(i int) bool {
 		row, want := rows[i/2], i%2
@@ -82,7 +82,7 @@ func TestScriptWritesTheDriversConfiguration(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer opened.Close()
-	s := drive.NewServer(vocabulary.ForSwarm(t.Context(), opened.Target)[0])
+	s := vocabulary.ForSwarm(t.Context(), opened.Target)[0]
 	s.Prepare(t.Context())
 	steps := parse(t, "nodes master\nstart appendonly yes\nmaster/c do PING\n")
 	own := oracletest.Start(t, opened.Target, oracle.NodeSpec{Directives: s.StartDirectives(&steps.Setup)}).Conf()
@@ -110,7 +110,7 @@ func TestPageAndScriptOfAServerWithFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer opened.Close()
-	s, v := drive.NewServer(vocabulary.ForSwarm(t.Context(), opened.Target)[0]), &record.Violation{Check: record.Crash}
+	s, v := vocabulary.ForSwarm(t.Context(), opened.Target)[0], &record.Violation{Check: record.Crash}
 	steps := parse(t, "nodes master\nmaster/c do DEBUG SEGFAULT\n")
 	bug := tracker.Bug{Reproducer: tracker.Reproducer{Kind: tracker.Trace, Page: show.Page(&drive.Result{Trace: steps}, v, s)}}
 	if page := string(bug.Files()[0].Data); !strings.Contains(page, "--target 'cmd:./my-server"+flags+"'") {

@@ -81,7 +81,7 @@ func TestBundledNodeKeepsEffectsThatRedisLoses(t *testing.T) {
 // Nothing waits for a reply on a connection that has turned replies off, or on a frozen node. The requests must arrive all the same.
 func TestLastRequestsArrive(t *testing.T) {
 	t.Parallel()
-	p := poolOf(t, drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0]), nil)
+	p := poolOf(t, vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0], nil)
 	parallel.Repeat(t.Context(), 8, 8, func(i int) bool {
 		end := []string{"", "master/c close\n"}[i%2]
 		tr := parse(t, "nodes master\nmaster pause\nmaster/c do CLIENT REPLY OFF\nmaster/c do DEBUG SEGFAULT\n"+end)
@@ -102,7 +102,7 @@ master/other do SET {b}k v
 master/other await 9000 : WAIT 1 200
 master/c do CLIENT SETNAME same
 `)
-	p := poolOf(t, drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0]), nil)
+	p := poolOf(t, vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0], nil)
 	res, err := p.Run(t.Context(), tr, drive.Options{})
 	// Each connection of the trace has an id, and that of the harness has none.
 	own := slices.DeleteFunc(res.Clients, func(c drive.Client) bool { return c.ID == "" })
@@ -118,7 +118,7 @@ func TestWrongDataDoesNotHideARefusedCommand(t *testing.T) {
 master/c do EVAL "redis.set_repl(redis.REPL_REPLICA) redis.call('SET', KEYS[1], 'v') redis.set_repl(0) redis.call('DEL', KEYS[1])" 1 {b}k
 master/c do LPUSH {b}k v
 `)
-	p := poolOf(t, drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0]), nil)
+	p := poolOf(t, vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0], nil)
 	if res, err := p.Run(t.Context(), tr, drive.Options{Only: record.Replicas}); err != nil || len(res.Violations) != 2 {
 		t.Error(res.Violations, err)
 	}

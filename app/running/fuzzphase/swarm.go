@@ -57,7 +57,7 @@ func openSwarm(ctx, limited context.Context, p *phase, opts *campaign.Options) (
 	if p.AllowAdditions || p.AllCases { // the cases already report each new command
 		engine.AllowAdditions()
 	}
-	leftOut, favored := engine.Scope()
+	leftOut, favored := engine.LeftOut, engine.Favored
 	for _, line := range leftOut {
 		if strings.HasPrefix(line, clock.LeftOut) {
 			p.leaveOut("fuzz swarm leaves out " + line)

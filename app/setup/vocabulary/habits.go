@@ -48,7 +48,7 @@ var bullet = lazyre.New(`^\s+\* ([A-Z][A-Z-]+)$`)
 
 // hintsOf returns the keywords that a HELP reply lists as bullets below each subcommand: the lines with only a star and one word in capitals. The keys
 // are the names of the subcommands, such as "client|kill".
-func hintsOf(do session, catalog cmdgen.CallCatalog) map[string][]string {
+func hintsOf(do session, catalog *cmdgen.Catalog) map[string][]string {
 	hints := map[string][]string{}
 	for _, command := range catalog.Names() {
 		container, isHelp := strings.CutSuffix(catalog.Info(command).Name, "|help")
@@ -83,7 +83,7 @@ func modesOf(do session, t tables) (modes []string) {
 		if len(c.KeySpecs) > 0 {
 			continue
 		}
-		kind, r, _ := t.catalog.PairRows(name, t.hints[c.Name])
+		kind, r, _ := t.catalog.ByName[name].PairRows(t.hints[c.Name])
 		if kind != cmdgen.KindKeyless || !r.Has(matrix.Alone) || r.Name == "RESET" || r.Name == "HELLO" {
 			continue
 		}

@@ -108,7 +108,7 @@ func kindsOf(both [2]tables) map[string][]*matrix.Row {
 	return kinds
 }
 
-// rowsOf is [cmdgen.CallCatalog.PairRows] with the calls of both builds merged. If the builds put the command in different kinds, only the rows of the kind
+// rowsOf is [cmdgen.Command.PairRows] with the calls of both builds merged. If the builds put the command in different kinds, only the rows of the kind
 // that is sent with more caution are used. care lists the kinds from the least to the most cautious.
 func rowsOf(name string, both [2]tables) (kind string, r, long *matrix.Row) {
 	care := []string{cmdgen.KindKeyless, cmdgen.KindKeyed, cmdgen.KindReport, cmdgen.KindAdmin, cmdgen.KindExit, cmdgen.KindHeld}
@@ -116,7 +116,7 @@ func rowsOf(name string, both [2]tables) (kind string, r, long *matrix.Row) {
 		if t.catalog.Info(name) == nil {
 			continue
 		}
-		ownKind, own, ownLong := t.catalog.PairRows(name, t.hints[name])
+		ownKind, own, ownLong := t.catalog.ByName[name].PairRows(t.hints[name])
 		switch {
 		case r == nil || slices.Index(care, ownKind) > slices.Index(care, kind):
 			kind, r, long = ownKind, own, ownLong

@@ -19,7 +19,7 @@ func Extend(ctx context.Context, reference, target oracle.Driver, cases []*scena
 	if !slices.ContainsFunc(cases, endsInRow) {
 		return cases
 	}
-	known, added := cmdgen.RecordedCalls(), []*matrix.Row(nil)
+	known, added := cmdgen.LoadCatalog(), []*matrix.Row(nil)
 	if reference != nil {
 		if theirs := ask(ctx, reference, withCatalog); theirs.commands.err == nil {
 			known = theirs.catalog

@@ -20,7 +20,7 @@ var (
 func startOf(both [2]tables) string {
 	var lacking []string
 	for _, command := range used.Lasting(nil) {
-		inBoth := both[0].catalog.Has(command) && both[1].catalog.Has(command)
+		inBoth := both[0].catalog.Named(command) != nil && both[1].catalog.Named(command) != nil
 		if !inBoth && !slices.Contains(lacking, command[0]) {
 			lacking = append(lacking, command[0])
 		}

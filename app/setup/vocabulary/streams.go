@@ -9,7 +9,7 @@ import (
 
 // Learner is implemented by the engine of fuzz commands, which can add a server's commands to those that it generates.
 type Learner interface {
-	Learn(reference cmdgen.CallCatalog)
+	Learn(reference *cmdgen.Catalog)
 }
 
 // AddToStreams gives an engine the commands that the reference lists, if it lists any. The target is not asked, because the target's answers must

@@ -57,7 +57,7 @@ func withAdmins(table []commands.Info) []commands.Info {
 	out := slices.Clone(table)
 	for i, c := range out {
 		admin := c.FirstKey == 0
-		if recorded := cmdgen.RecordedCalls().Info(c.Name); recorded != nil {
+		if recorded := cmdgen.LoadCatalog().Info(c.Name); recorded != nil {
 			admin = isAdmin(*recorded)
 		}
 		if admin {

@@ -11,7 +11,7 @@ import (
 // The table is like that of Kvrocks, which calls every command readonly or write.
 func TestSparseTableIsCompleted(t *testing.T) {
 	table := []commands.Info{{Name: "get", FirstKey: 1}, {Name: "blpop", FirstKey: 1}, {Name: "own", FirstKey: 1}, {Name: "monitor"}, {Name: "clusterx"}}
-	catalog := cmdgen.NewCallCatalog(withAdmins(table), nil).ForSwarm()
+	catalog := cmdgen.NewCatalog(withAdmins(table), nil).ForSwarm()
 	for name, c := range catalog.ByName {
 		operates := name == "monitor" || name == "clusterx"
 		if slices.Contains(c.Flags, "admin") != operates || c.Keyed == operates || c.Blocks != (name == "blpop") {

@@ -53,7 +53,7 @@ type listing struct {
 // tables is what a server says about itself.
 type tables struct {
 	commands, directives listing
-	catalog              cmdgen.CallCatalog // zero unless it was asked for
+	catalog              *cmdgen.Catalog // zero unless it was asked for
 	// hints, modes and choices are set from the level withHabits on. See [hintsOf], [modesOf] and [choicesOf].
 	hints   map[string][]string
 	modes   []string
@@ -118,7 +118,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 	ctx = register.Probing(ctx, "the probe of commands and directives", func(ctx context.Context, d oracle.Driver) { ask(ctx, d, level, guesses...) })
 	n, err := feature.Start(ctx, d, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
-		return tables{commands: listing{err: err}, directives: listing{err: err}, catalog: cmdgen.NewCallCatalog(nil, nil)}
+		return tables{commands: listing{err: err}, directives: listing{err: err}, catalog: cmdgen.NewCatalog(nil, nil)}
 	}
 	defer func() { _ = n.Stop() }() // the driver's Close reports a node that is left over
 	list := func(collect func(set, []resp.Value), request ...string) listing {
@@ -145,7 +145,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 		if level >= withHabits {
 			table = withSubcommands(withAdmins(table))
 		}
-		t.catalog = cmdgen.NewCallCatalog(table, readDocs(docs.reply))
+		t.catalog = cmdgen.NewCatalog(table, readDocs(docs.reply))
 	}
 	if level >= withHabits {
 		do := sessionOf(ctx, n)

@@ -72,7 +72,7 @@ func countRows(both [2]tables) (plain, others []*matrix.Row) {
 			if t.catalog.Info(name) == nil {
 				continue
 			}
-			kind, own, _ := t.catalog.PairRows(name, nil)
+			kind, own, _ := t.catalog.ByName[name].PairRows(nil)
 			if own.WrongCounts == nil {
 				continue
 			}

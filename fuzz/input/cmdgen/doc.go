@@ -7,8 +7,7 @@
 // up. Streams also have transactions, scripts, RESP3, blocked clients, subscribers, CLUSTER SETSLOT and snippets of recorded cases. A
 // [Support] says what they leave out for a target.
 //
-// It also enumerates the calls of each command for the matrix (calls.go, rows.go) and for generators of cases ([CallCatalog]), and draws
-// streams from the tables of two builds (pairstream.go).
+// It also enumerates the calls of each command for the matrix (calls.go, rows.go), and draws streams from the tables of two builds (pairstream.go).
 //
 // Invariant: all randomness comes from the caller's seed or random source, and no result depends on the order in which a live server lists its
 // commands. The package opens no socket. Probing the target, building the topology,

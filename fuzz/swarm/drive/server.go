@@ -38,20 +38,6 @@ type Server struct {
 	library string
 }
 
-// Description has the fields of a [Server] that come from querying the server.
-type Description struct {
-	Driver     oracle.Driver
-	Catalog    *cmdgen.Catalog
-	Hints      map[string][]string
-	Modes      [][]string
-	Directives map[string]Directive
-}
-
-// NewServer returns a server that has yet to be probed.
-func NewServer(d *Description) *Server {
-	return &Server{Driver: d.Driver, Catalog: d.Catalog, Hints: d.Hints, Modes: d.Modes, Directives: d.Directives}
-}
-
 // Directive is a setting of a server.
 type Directive struct {
 	Default string

@@ -23,8 +23,8 @@ import (
 // With real nodes, three things are not compared, because they follow from the way the cluster was built: epochs, the state of links, and whether a
 // node prints its own IP address. A hook also replaces CLUSTER FAILOVER, by a topology in which the replica and its master have swapped roles.
 
-// Substitute sets up a case in a way that the target supports. Unless its method is [plan.AsWritten], real nodes of the target replace the puppets.
-type Substitute struct {
+// Builder sets up a case in a way that the target supports. Unless its method is [plan.AsWritten], real nodes of the target replace the puppets.
+type Builder struct {
 	method plan.Method
 	plan   *plan.Plan
 	server feature.Server
@@ -41,8 +41,8 @@ type Substitute struct {
 	caseNodes map[string]bool
 }
 
-// SubstituteTarget is what a builder knows about the server under test.
-type SubstituteTarget struct {
+// BuildTarget is what a builder knows about the server under test.
+type BuildTarget struct {
 	Server feature.Server
 	// Hook is the shell command that builds topologies, if the method needs one.
 	Hook string
@@ -50,9 +50,9 @@ type SubstituteTarget struct {
 	Failures *topology.Failures
 }
 
-// NewSubstitute returns the builder for one run of a case.
-func NewSubstitute(p *plan.Plan, method plan.Method, t SubstituteTarget) *Substitute {
-	b := &Substitute{method: method, plan: p, server: t.Server, caseNodes: map[string]bool{}}
+// NewBuilder returns the builder for one run of a case.
+func NewBuilder(p *plan.Plan, method plan.Method, t BuildTarget) *Builder {
+	b := &Builder{method: method, plan: p, server: t.Server, caseNodes: map[string]bool{}}
 	switch {
 	case method == plan.WithHook:
 		b.build = &topology.Hook{Command: t.Hook, Failures: t.Failures}
@@ -63,29 +63,29 @@ func NewSubstitute(p *plan.Plan, method plan.Method, t SubstituteTarget) *Substi
 }
 
 // Builds reports whether the nodes get their topology from anything but the steps of the case.
-func (b *Substitute) Builds() bool { return b.method != plan.AsWritten || b.build != nil }
+func (b *Builder) Builds() bool { return b.method != plan.AsWritten || b.build != nil }
 
 // Failure returns why a topology was not built, or nil. b may be nil.
-func (b *Substitute) Failure() *topology.Error {
+func (b *Builder) Failure() *topology.Error {
 	if b == nil {
 		return nil
 	}
 	return b.failure
 }
 
-// Pending reports whether the nodes are still waiting for their topology. It implements [Substitute].
-func (b *Substitute) Pending() bool { return b.pending }
+// Pending reports whether the nodes are still waiting for their topology.
+func (b *Builder) Pending() bool { return b.pending }
 
 // Directives returns a redis.conf directive that lets a real peer sync from a node without delay. It returns nil if the case has no real peers.
-func (b *Substitute) Directives() [][2]string {
+func (b *Builder) Directives() [][2]string {
 	if b.method == plan.AsWritten {
 		return nil
 	}
 	return [][2]string{{"repl-diskless-sync-delay", "0"}}
 }
 
-// Run performs one step.
-func (b *Substitute) Run(ctx context.Context, on Stage, st *verb.Reading) (Output, error) {
+// run performs one step.
+func (b *Builder) run(ctx context.Context, on stage, st *verb.Reading) (Output, error) {
 	b.want = st.Step.Expect
 	if op, starts := st.Op.(*verb.StartNode); starts {
 		b.caseNodes[op.Name] = true
@@ -93,14 +93,14 @@ func (b *Substitute) Run(ctx context.Context, on Stage, st *verb.Reading) (Outpu
 	out, err := b.perform(ctx, on, st, b.plan.Of(st))
 	if failure, unbuilt := errors.AsType[*topology.Error](err); unbuilt {
 		folded := *failure
-		folded.Cause, folded.Detail = on.Names().Fold(failure.Cause), on.Names().Fold(failure.Detail)
+		folded.Cause, folded.Detail = on.names.Fold(failure.Cause), on.names.Fold(failure.Detail)
 		b.failure = &folded
 		return Output{Kind: "topology", Lines: []string{b.failure.Error()}}, nil
 	}
 	return out, err
 }
 
-func (b *Substitute) perform(ctx context.Context, on Stage, st *verb.Reading, step *plan.Step) (out Output, err error) {
+func (b *Builder) perform(ctx context.Context, on stage, st *verb.Reading, step *plan.Step) (out Output, err error) {
 	node, _ := st.Op.(*verb.StartNode)
 	external := b.method == plan.WithHook || b.method == plan.AsStarted
 	out = Output{Kind: "ok", Lines: st.Step.Expect} // the answer to a step that the builder replaces
@@ -150,7 +150,7 @@ func (b *Substitute) perform(ctx context.Context, on Stage, st *verb.Reading, st
 }
 
 // event performs a step in which a node dies, returns or is promoted, and gives the hook the topology that results.
-func (b *Substitute) event(ctx context.Context, on Stage, st *verb.Reading, step *plan.Step) (out Output, err error) {
+func (b *Builder) event(ctx context.Context, on stage, st *verb.Reading, step *plan.Step) (out Output, err error) {
 	out = Output{Kind: "ok", Lines: st.Step.Expect}
 	if step.Event == plan.EventDeath || step.Event == plan.EventReturn {
 		out, err = on.Run(ctx, st)
@@ -170,12 +170,12 @@ func withOp(st *verb.Reading, op verb.Op) *verb.Reading {
 
 // asWritten runs a step as the case has it. If the server rejects a set-up command, with any error, asWritten tries an older form of the command. A
 // rejected SET-CONFIG-EPOCH is skipped instead if the case's clients cannot see the epoch.
-func (b *Substitute) asWritten(ctx context.Context, on Stage, st *verb.Reading, step *plan.Step) (Output, error) {
+func (b *Builder) asWritten(ctx context.Context, on stage, st *verb.Reading, step *plan.Step) (Output, error) {
 	out, err := on.Run(ctx, st)
 	if err != nil || !step.Setup || step.Role != plan.RoleAdmin || !out.ErrorReply {
 		return out, err
 	}
-	args, err := on.Names().ExpandAll(st.Op.(*verb.Command).Words)
+	args, err := on.names.ExpandAll(st.Op.(*verb.Command).Words)
 	if err != nil {
 		return Output{}, err
 	}
@@ -187,7 +187,7 @@ func (b *Substitute) asWritten(ctx context.Context, on Stage, st *verb.Reading, 
 	if older == nil {
 		return out, nil
 	}
-	on.Note("the server answered " + out.Lines[0] + "; trying an older form")
+	on.trace.note("the server answered " + out.Lines[0] + "; trying an older form")
 	if second, err := on.Run(ctx, withOp(st, &verb.Command{Words: scenario.Words(older...)})); err != nil || !second.ErrorReply {
 		return second, err
 	}
@@ -216,7 +216,7 @@ func olderForm(args []string) []string {
 var peerDirectives = [][2]string{{"cluster-node-timeout", "60000"}}
 
 // command sends a CLUSTER command of the case, once the peer that it names is ready for it.
-func (b *Substitute) command(ctx context.Context, on Stage, st *verb.Reading, step *plan.Step) (Output, error) {
+func (b *Builder) command(ctx context.Context, on stage, st *verb.Reading, step *plan.Step) (Output, error) {
 	if peer := step.After.Node(step.Meets); peer != nil && peer.Master != "" { // a real replica must meet the others first
 		return Output{Kind: "ok", Lines: st.Step.Expect}, b.apply(ctx, on, step.After)
 	} else if peer != nil {
@@ -232,7 +232,7 @@ func (b *Substitute) command(ctx context.Context, on Stage, st *verb.Reading, st
 }
 
 // apply gives the running nodes a topology. The time that this takes is not charged to the case.
-func (b *Substitute) apply(ctx context.Context, on Stage, t topology.Topology) error {
+func (b *Builder) apply(ctx context.Context, on stage, t topology.Topology) error {
 	if b.pending = false; b.build == nil || b.method != plan.WithHook && !b.server.StartsFull && len(t) == 1 && isEmpty(t[0]) {
 		return nil
 	}
@@ -240,8 +240,9 @@ func (b *Substitute) apply(ctx context.Context, on Stage, t topology.Topology) e
 	if err != nil {
 		return err
 	}
-	defer on.Uncharged()()
-	on.Note("building the topology " + t.Summary())
+	on.budget.pause() // the time does not count against the case
+	defer on.budget.resume()
+	on.trace.note("building the topology " + t.Summary())
 	if err := b.build.Build(ctx, t); err != nil {
 		b.pending = true
 		return b.explain(ctx, on, t, err)
@@ -258,10 +259,10 @@ func (b *Substitute) apply(ctx context.Context, on Stage, t topology.Topology) e
 }
 
 // located returns a topology with the ids and addresses of its nodes.
-func located(on Stage, t topology.Topology) (topology.Topology, error) {
+func located(on stage, t topology.Topology) (topology.Topology, error) {
 	t = t.Clone()
 	for i := range t {
-		id, started := on.Names().Get(t[i].Name)
+		id, started := on.names.Get(t[i].Name)
 		if !started {
 			return nil, fmt.Errorf("topology: node %s has not been started", t[i].Name)
 		}
@@ -271,13 +272,14 @@ func located(on Stage, t topology.Topology) (topology.Topology, error) {
 }
 
 // handover has the user's topology hook migrate a slot in the server's own way. It does nothing if there is no hook.
-func (b *Substitute) handover(ctx context.Context, on Stage, op *verb.Handover, t topology.Topology) error {
+func (b *Builder) handover(ctx context.Context, on stage, op *verb.Handover, t topology.Topology) error {
 	t, err := located(on, t)
 	hook, hooked := b.build.(*topology.Hook)
 	if err != nil || !hooked {
 		return err
 	}
-	defer on.Uncharged()()
+	on.budget.pause() // the time does not count against the case
+	defer on.budget.resume()
 	if err := hook.Migrate(ctx, t, op.To, op.Slot); err != nil {
 		b.pending = true
 		return b.explain(ctx, on, t, err)
@@ -288,9 +290,9 @@ func (b *Substitute) handover(ctx context.Context, on Stage, op *verb.Handover, 
 func isEmpty(n topology.Node) bool { return n.Slots.Empty() && n.Epoch == 0 && n.Hostname == "" }
 
 // explain blames a failed build on a node that crashed or hangs, if there is one.
-func (b *Substitute) explain(ctx context.Context, on Stage, t topology.Topology, err error) error {
+func (b *Builder) explain(ctx context.Context, on stage, t topology.Topology, err error) error {
 	for _, n := range t {
-		if fault := on.Ping(ctx, n.Name); fault != nil {
+		if fault := on.nodes[n.Name].ping(ctx); fault != nil {
 			return fault
 		}
 	}
@@ -300,11 +302,12 @@ func (b *Substitute) explain(ctx context.Context, on Stage, t topology.Topology,
 	return &topology.Error{Cause: "a node does not answer a CLUSTER command", Detail: err.Error()}
 }
 
-func (b *Substitute) awaitSync(ctx context.Context, on Stage, replica string) error {
-	conn, err := on.Conn(ctx, replica)
+func (b *Builder) awaitSync(ctx context.Context, on stage, replica string) error {
+	conn, err := on.nodes[replica].checkConn(ctx)
 	if err != nil {
 		return err
 	}
-	defer on.Uncharged()()
+	on.budget.pause() // the time does not count against the case
+	defer on.budget.resume()
 	return topology.AwaitSync(ctx, conn)
 }

@@ -91,7 +91,7 @@ type SideConfig struct {
 	// Server is what the probe found out about the side's server. The zero value stands for a server with every feature.
 	Server feature.Server
 	// Builder is nil if the steps run as written.
-	Builder Builder
+	Builder *Builder
 	// Waits is nil if no wait is cut short.
 	Waits *WaitRecord
 }

@@ -43,7 +43,7 @@ type side struct {
 	hardened bool
 	injected *liar.Fault
 	server   feature.Server
-	builder  Builder
+	builder  *Builder
 	waits    *WaitRecord
 
 	// noted is the data that the last step "dataset note" has read, or nil.
@@ -258,7 +258,7 @@ func (s *side) execute(ctx context.Context, st *verb.Reading) (out Output, err e
 	switch err = cmp.Or(st.Err, ctx.Err()); {
 	case err != nil:
 	case s.builder != nil && !verb.Has[*verb.FullSnapshot](st):
-		out, err = s.builder.Run(ctx, stage{s}, st)
+		out, err = s.builder.run(ctx, stage{s}, st)
 	default:
 		out, err = stage{s}.Run(ctx, st)
 	}

@@ -27,7 +27,7 @@ func TestBuiltTopologyMask(t *testing.T) {
 		{"  \"\"\n  :$a.port", "  \"127.0.0.1\"\n  :$a.port", true},
 		{"  \"127.0.0.1\"\n  :$p.port", "  \"\"\n  :$p.port", false},
 	} {
-		b := &Substitute{method: plan.WithCommands, want: strings.Split(tc.want, "\n"), caseNodes: map[string]bool{"a": true}}
+		b := &Builder{method: plan.WithCommands, want: strings.Split(tc.want, "\n"), caseNodes: map[string]bool{"a": true}}
 		got := strings.Split(tc.got, "\n")
 		if b.Mask(got); slices.Equal(got, b.want) != tc.same {
 			t.Errorf("%q against %q: same is %v", tc.got, tc.want, !tc.same)

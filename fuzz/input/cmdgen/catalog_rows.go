@@ -10,43 +10,24 @@ import (
 	"github.com/slotdiff/slotdiff/harness/step/matrix"
 )
 
-// CallCatalog holds a server's commands. Their names are in lower case, such as "config|get".
-type CallCatalog struct{ all *Catalog }
-
-// RecordedCalls returns the catalog of Redis 8.6.
-func RecordedCalls() CallCatalog { return CallCatalog{LoadCatalog()} }
-
-// NewCallCatalog returns a catalog from a server's replies to COMMAND and COMMAND DOCS.
-func NewCallCatalog(table []commands.Info, docs []commands.Doc) CallCatalog {
-	return CallCatalog{NewCatalog(table, docs)}
-}
-
-// Names returns the names of all commands, sorted.
-func (c CallCatalog) Names() (names []string) {
+// Names returns the names of all commands, such as "config|get". Sorting them hides the order of a live server's hash table.
+func (c *Catalog) Names() (names []string) {
 	for _, command := range c.sorted() {
 		names = append(names, command.LowerName())
 	}
 	return names
 }
 
-func (c CallCatalog) sorted() []*Command {
-	return slices.SortedFunc(maps.Values(c.all.ByName), func(a, b *Command) int { return strings.Compare(a.Name, b.Name) })
+func (c *Catalog) sorted() []*Command {
+	return slices.SortedFunc(maps.Values(c.ByName), func(a, b *Command) int { return strings.Compare(a.Name, b.Name) })
 }
 
 // Info returns the named command, or nil.
-func (c CallCatalog) Info(name string) *commands.Info {
-	if command := c.all.ByName[name]; command != nil {
+func (c *Catalog) Info(name string) *commands.Info {
+	if command := c.ByName[name]; command != nil {
 		return &command.Info
 	}
 	return nil
-}
-
-// Has reports whether the catalog has the command that a call begins with.
-func (c CallCatalog) Has(call []string) bool { return c.all.Named(call) != nil }
-
-// PairRows is [Command.PairRows] for a command of the catalog.
-func (c CallCatalog) PairRows(name string, hints []string) (kind string, row, long *matrix.Row) {
-	return c.all.ByName[name].PairRows(hints)
 }
 
 // RecordedRows returns a row of the matrix for each recorded command.
@@ -59,7 +40,7 @@ func RecordedRows() (rows []*matrix.Row) {
 }
 
 // NewRows returns, for the commands that take keys, the calls that the recorded rows lack.
-func (c CallCatalog) NewRows() (rows []*matrix.Row) {
+func (c *Catalog) NewRows() (rows []*matrix.Row) {
 	for _, command := range c.sorted() {
 		if r := command.NewRow(); r != nil {
 			rows = append(rows, r)
@@ -69,7 +50,7 @@ func (c CallCatalog) NewRows() (rows []*matrix.Row) {
 }
 
 // RowsMissingFrom returns a row for each command that takes keys and is missing from the reference.
-func (c CallCatalog) RowsMissingFrom(reference CallCatalog) (rows []*matrix.Row) {
+func (c *Catalog) RowsMissingFrom(reference *Catalog) (rows []*matrix.Row) {
 	for _, command := range c.sorted() {
 		if r := command.SpecifiedRow(); r != nil && reference.Info(command.Name) == nil {
 			rows = append(rows, r)
@@ -79,12 +60,12 @@ func (c CallCatalog) RowsMissingFrom(reference CallCatalog) (rows []*matrix.Row)
 }
 
 // ForSwarm returns the commands from which the swarm draws. If the server lists none, it returns the recorded catalog.
-func (c CallCatalog) ForSwarm() *Catalog {
-	if len(c.all.All) == 0 {
+func (c *Catalog) ForSwarm() *Catalog {
+	if len(c.All) == 0 {
 		return LoadCatalog()
 	}
-	completeFlags(c.all)
-	return c.all
+	completeFlags(c)
+	return c
 }
 
 // completeFlags fills in the flags that a command table from before Redis 7 lacks: which commands take keys, and which block.
@@ -102,8 +83,8 @@ func completeFlags(catalog *Catalog) {
 }
 
 // ForHistories returns the commands and encoding limits that fuzz cases may use on two servers. isShared reports whether both have a directive.
-func ForHistories(a, b CallCatalog, lacks feature.Set, isShared func(directive string) bool) *Support {
-	sup := PairSupport([2]*Catalog{a.all, b.all}, lacks)
+func ForHistories(a, b *Catalog, lacks feature.Set, isShared func(directive string) bool) *Support {
+	sup := PairSupport([2]*Catalog{a, b}, lacks)
 	for _, d := range Directives {
 		if isShared(d.Name) && d.Name != "appendonly" { // enabling AOF forks, as a migration does
 			sup.Directives = append(sup.Directives, d)

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
-// builtMask is the name under which answers list what [Substitute.Mask] hid.
+// builtMask is the name under which answers list what [Builder.Mask] hid.
 const builtMask = "built-topology"
 
 var (
@@ -23,7 +23,7 @@ var (
 
 // Mask hides what depends on how the topology was built: epochs, link states, and whether a node has learned its own IP address. A line that differs
 // from the expected line only in these respects is replaced by the expected line. Mask returns the mask's name if any line was replaced.
-func (b *Substitute) Mask(lines []string) (used []string) {
+func (b *Builder) Mask(lines []string) (used []string) {
 	if b.method == plan.AsWritten && !b.withoutEpochs {
 		return nil
 	}
@@ -38,7 +38,7 @@ func (b *Substitute) Mask(lines []string) (used []string) {
 
 // Align uses the reference's answer as the expected block, for a case that has none. The target gets that answer for a step that the builder
 // replaced, and is masked against it.
-func (b *Substitute) Align(step *verdict.Step) {
+func (b *Builder) Align(step *verdict.Step) {
 	if b.want = step.Oracle.Lines; b.method != plan.AsWritten && len(step.Target.Lines) == 0 {
 		step.Target.Lines = slices.Clone(b.want)
 	}
