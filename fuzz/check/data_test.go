@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/cluster/workload"
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -41,8 +40,8 @@ func TestRedirect(t *testing.T) {
 	}
 }
 
-func nodeAt(address string) workload.Node {
-	return workload.Node{Addr: netip.MustParseAddrPort("127.0.0.1:7001"), Announced: netip.MustParseAddrPort(address)}
+func nodeAt(address string) Endpoint {
+	return Endpoint{Addr: netip.MustParseAddrPort("127.0.0.1:7001"), Announced: netip.MustParseAddrPort(address)}
 }
 
 func TestRoutesNameTheIPAddressOfANodeThatHasItsOwn(t *testing.T) {

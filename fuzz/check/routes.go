@@ -5,14 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/cluster/workload"
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // Redirect checks the reply of a node that must not serve a command. codes are the errors that it may answer with. A MOVED or ASK must name
 // the owner.
-func Redirect(node, command string, reply resp.Value, owner workload.Node, codes ...string) *record.Violation {
+func Redirect(node, command string, reply resp.Value, owner Endpoint, codes ...string) *record.Violation {
 	words := strings.Fields(string(reply.Str))
 	var cause string
 	switch {
@@ -31,7 +30,7 @@ func Redirect(node, command string, reply resp.Value, owner workload.Node, codes
 }
 
 // SlotMap checks that a reply to CLUSTER SLOTS has a slot at the address of its owner.
-func SlotMap(node string, reply resp.Value, slot uint16, owner workload.Node) *record.Violation {
+func SlotMap(node string, reply resp.Value, slot uint16, owner Endpoint) *record.Violation {
 	var address string
 	for _, r := range reply.Elems {
 		if e := r.Elems; len(e) > 2 && len(e[2].Elems) > 1 && e[0].Int <= int64(slot) && int64(slot) <= e[1].Int {

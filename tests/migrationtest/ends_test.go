@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/history"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/workload"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
@@ -97,7 +98,7 @@ func newKillPair(t *testing.T, drivers [2]oracle.Driver, seed uint64) *killPair 
 		if err := p.gateways[i].Serve(name, p.nodes[i].Addr()); err != nil {
 			t.Fatal(err)
 		}
-		p.load.Nodes = append(p.load.Nodes, workload.Node{Addr: p.nodes[i].Addr(), Announced: announced})
+		p.load.Nodes = append(p.load.Nodes, check.Endpoint{Addr: p.nodes[i].Addr(), Announced: announced})
 	}
 	pair(t, p.nodes[0], p.nodes[1])
 	p.static, _ = workload.New(p.load).Preload(t.Context())

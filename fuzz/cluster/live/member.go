@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/check"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/workload"
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/sim"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
@@ -73,9 +72,9 @@ type member struct {
 func (m *member) at() *place { return m.place.Load() }
 
 // endpoint returns the addresses by which clients and servers may name the node.
-func (m *member) endpoint() workload.Node {
+func (m *member) endpoint() check.Endpoint {
 	at := m.at()
-	return workload.Node{Addr: at.addr, Announced: at.announced}
+	return check.Endpoint{Addr: at.addr, Announced: at.announced}
 }
 
 // connection keeps the socket, which another goroutine may close.

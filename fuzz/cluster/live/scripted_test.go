@@ -127,7 +127,7 @@ func serve(allRun bool) func(context.Context, *operator) error {
 	return func(ctx context.Context, c *operator) error {
 		cfg := workload.Config{Slots: []uint16{0}, Now: c.now}
 		for _, m := range c.members {
-			cfg.Nodes = append(cfg.Nodes, workload.Node{Addr: m.at().addr, Announced: m.at().announced})
+			cfg.Nodes = append(cfg.Nodes, check.Endpoint{Addr: m.at().addr, Announced: m.at().announced})
 		}
 		c.load = workload.New(cfg)
 		defer c.load.Close()

@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
+	"github.com/slotdiff/slotdiff/fuzz/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/history"
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/transport"
@@ -94,7 +95,7 @@ func (c *client) close() {
 func (c *client) nodeAt(addr string) int {
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
-	return slices.IndexFunc(c.w.nodes, func(n Node) bool { return n.IsAt(addr) })
+	return slices.IndexFunc(c.w.nodes, func(n check.Endpoint) bool { return n.IsAt(addr) })
 }
 
 // route returns the node for a slot. If the client has none, it asks the next node that is up for its slot map, or else tries that node.

@@ -8,24 +8,25 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/history"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-func start(t *testing.T, answers map[string]string) (oracle.Node, Node) {
+func start(t *testing.T, answers map[string]string) (oracle.Node, check.Endpoint) {
 	t.Helper()
 	n, err := faketest.New(answers).Start(context.WithoutCancel(t.Context()), oracle.NodeSpec{Name: "n"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = n.Stop() })
-	return n, Node{Addr: n.Addr(), Announced: n.Addr()}
+	return n, check.Endpoint{Addr: n.Addr(), Announced: n.Addr()}
 }
 
 // increment sends one INCR to the first node, and returns what the history has of it.
-func increment(t *testing.T, wait bool, nodes ...Node) history.Op {
+func increment(t *testing.T, wait bool, nodes ...check.Endpoint) history.Op {
 	t.Helper()
 	w := New(Config{Nodes: nodes, Replicas: 2, Now: func() time.Duration { return 0 }})
 	c := newClient(w, 0)

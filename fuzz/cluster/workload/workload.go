@@ -11,10 +11,10 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/history"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/internal/clock"
@@ -22,28 +22,10 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Node is one server that the clients may connect to. They connect to no other.
-type Node struct {
-	// Addr is where it listens, and Announced the address by which redirects name it.
-	Addr, Announced netip.AddrPort
-}
-
-// IsAt reports whether a server means the node by "HOST:PORT". Nodes on 127.0.0.1 differ by their ports, and a server may call that host by any
-// name. Nodes with IP addresses of their own may share a port.
-func (n Node) IsAt(address string) bool {
-	means := func(own netip.AddrPort) bool {
-		if own.Addr() == netip.AddrFrom4([4]byte{127, 0, 0, 1}) {
-			return strings.HasSuffix(address, ":"+strconv.Itoa(int(own.Port())))
-		}
-		return address == own.String()
-	}
-	return means(n.Announced) || means(n.Addr)
-}
-
 // Config describes a workload.
 type Config struct {
 	Seed  uint64
-	Nodes []Node
+	Nodes []check.Endpoint
 	// Slots are those that have keys.
 	Slots []uint16
 	// Replicas is the number that WAIT asks for. With zero, WAIT is not used.
@@ -83,7 +65,7 @@ type Workload struct {
 	subs  subscribers
 
 	mu      sync.Mutex
-	nodes   []Node // cfg.Nodes, at their present addresses
+	nodes   []check.Endpoint // cfg.Nodes, at their present addresses
 	ops     []history.Op
 	values  int
 	running bool
@@ -110,7 +92,7 @@ func New(cfg Config) *Workload {
 }
 
 // Move gives a node a new address. Connections that are open stay so.
-func (w *Workload) Move(node int, to Node) {
+func (w *Workload) Move(node int, to check.Endpoint) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.nodes[node] = to
