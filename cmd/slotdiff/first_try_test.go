@@ -50,7 +50,7 @@ func TestServerWithAHook(t *testing.T) {
 	same := func(*faulty.Server) {}
 	t.Run("final states", func(t *testing.T) {
 		const run = "run keys/same_slot_owned"
-		w.wantRun(t, 0, against(run+" --format json", same), `"type":"summary".*"ends":\{"equal":1\}`, `!inherited`)
+		w.wantRun(t, 0, against(run+" --format json", same), `^    "final_states": \{\s+"equal": 1\s+\}`, `!inherited`)
 		w.wantRun(t, 1, against(run, func(s *faulty.Server) { s.Fields = []string{"blocked_clients"} }), `blocked-clients`)
 	})
 	t.Run("reduce", func(t *testing.T) {
