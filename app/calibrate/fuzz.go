@@ -301,7 +301,7 @@ type fuzzProgram struct {
 func (p *fuzzProgram) run(ctx context.Context, on []int, args ...string) (*os.ProcessState, error) {
 	cmd := exec.CommandContext(ctx, p.Program, append(args, "--oracle", p.Oracle, "--target", "cmd:"+shellquote.Join(p.node))...)
 	cmd.Dir = filepath.Dir(p.node) // in this checkout, an earlier release would read cases that it does not understand
-	cmd.Env = append(os.Environ(), planted.ChooseAll(on...)...)
+	cmd.Env = append(os.Environ(), planted.Choose(on...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that it stops its servers
 	out, err := cmd.CombinedOutput()
 	if code := cmd.ProcessState.ExitCode(); code < outcome.ExitOK || code > outcome.ExitInconclusive {

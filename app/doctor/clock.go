@@ -13,7 +13,7 @@ import (
 
 // writeClock says whether the swarm can run the target in virtual time.
 func writeClock(ctx context.Context, w io.Writer, cfg runner.Config) {
-	err := swarm.ProbeClock(ctx, campaign.Env{Target: cfg.Target, Server: cfg.Probed.Server, Hook: cfg.Probed.Hook}, swarm.OpenOptions{Describe: vocabulary.ForSwarm})
+	err := swarm.ProbeClock(ctx, campaign.Env{Target: cfg.Target, Server: cfg.Probed.Server, Hook: cfg.Probed.Hook}, swarm.Options{Describe: vocabulary.ForSwarm})
 	if err != nil {
 		fmt.Fprintf(w, "The swarm runs it in real time only: %v.\n", err)
 	} else {

@@ -115,7 +115,7 @@ func benchBus(ctx context.Context, s *gate.Sides, rounds int) ([]reading, error)
 	if err != nil {
 		return nil, err
 	}
-	e, err := bus.New(campaign.Env{Oracle: s.Oracle, Target: s.Target, Quirks: list}, 0)
+	e, err := bus.Open(ctx, campaign.Env{Oracle: s.Oracle, Target: s.Target, Quirks: list}, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -58,7 +58,7 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 				return nil
 			},
 			Engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
-				opts := swarm.OpenOptions{Describe: vocabulary.ForSwarm, File: file}
+				opts := swarm.Options{Describe: vocabulary.ForSwarm, File: file}
 				if env.Oracle == nil && file == "" {
 					opts.Describe = vocabulary.ForSwarmAlone
 				}

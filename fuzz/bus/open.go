@@ -20,9 +20,6 @@ import (
 
 // This file probes the servers, and makes the lanes of an engine.
 
-// New is [Open] without a context.
-func New(env campaign.Env, lanes int) (*Engine, error) { return Open(context.Background(), env, lanes) }
-
 // Open returns an engine with that many lanes, or DefaultLanes for 0. Without an oracle it runs only solo episodes. If the oracle is also
 // the target, it only compares, because Redis would not survive a solo episode. Servers start with the first episode, except for one that
 // is probed for its commands.

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
+	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/internal/longtest"
@@ -18,7 +19,7 @@ import (
 func crashingAt(command string) *pool {
 	return &pool{run: func(t *trace.Trace, _ drive.Options) *drive.Result {
 		at := slices.IndexFunc(t.Steps, func(s trace.Step) bool { return s.Is(command) })
-		if len(t.Steps) <= fewCommands { // the traces of the table would give the trigger away
+		if len(t.Steps) <= subject.FewSteps { // the traces of the table would give the trigger away
 			at = -1
 		}
 		res := resultWith(t, at >= 0, &record.Violation{Check: record.Crash, Cause: "signal 11", Detail: "master ends"})

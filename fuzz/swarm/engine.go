@@ -24,8 +24,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Options say what an engine runs.
-type Options struct {
+// derived is what [Open] derives from its options and from the probes.
+type derived struct {
 	// Target is the server under test. Reference may be nil, and every violation then counts.
 	Target, Reference *drive.Server
 	// Trace, if not nil, is run in every episode, and is not reduced.
@@ -57,7 +57,7 @@ type Engine struct {
 	// SharesMachine is set if other work keeps the processors busy. Many concurrent reruns then save no time.
 	SharesMachine bool
 
-	opts Options
+	opts derived
 	env  campaign.Env
 	menu *draw.Menu
 	// reference is nil if there is none.

@@ -88,7 +88,7 @@ func (capable) Identity() oracle.Identity { return oracle.Identity{} }
 
 func engineOf(reference, target model, twoBuilds bool) *Engine {
 	s := &drive.Server{Driver: capable{}, Catalog: cmdgen.LoadCatalog()}
-	e := newEngine(campaign.Env{ReferenceKind: refkind.OfLive(twoBuilds), Bugs: new(tracker.Collection)}, Options{Target: s}, &target)
+	e := newEngine(campaign.Env{ReferenceKind: refkind.OfLive(twoBuilds), Bugs: new(tracker.Collection)}, derived{Target: s}, &target)
 	e.menu, e.Replay = draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes}), func(path string) string { return path }
 	if reference != nil {
 		e.reference, e.opts.Reference = &reference, s

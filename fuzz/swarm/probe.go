@@ -36,8 +36,8 @@ func Unsuited(d oracle.Driver) error {
 	return nil
 }
 
-// New finds out what the servers allow. Its clusters last until ctx ends or the engine is closed.
-func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
+// start finds out what the servers allow. Its clusters last until ctx ends or the engine is closed.
+func start(ctx context.Context, env campaign.Env, opts derived) (*Engine, error) {
 	opts.Target.Prepare(ctx)
 	target := drive.NewPool(ctx, opts.Target, opts.Reference)
 	e := newEngine(env, opts, target)
@@ -109,7 +109,7 @@ func (e *Engine) mayMix() bool {
 	return e.referenceKind() == refkind.OtherBuild
 }
 
-func newEngine(env campaign.Env, opts Options, target runner) *Engine {
+func newEngine(env campaign.Env, opts derived, target runner) *Engine {
 	e := &Engine{opts: opts, env: env, target: target, traits: newTraits(opts.Target.Catalog), register: register.Of(env.Oracle, env.Target)}
 	e.Parallel = cmp.Or(env.Parallel, max(1, min(tracesPerCPU*resources.CPUs(), resources.Files()/filesPerTrace)))
 	return e

@@ -49,7 +49,7 @@ const maxChances = 4
 
 // reduce returns successively smaller runs with a violation, from the first to the smallest.
 func (e *Engine) reduce(ctx context.Context, first sighting, p subject.Proof, run func(*trace.Trace, drive.Options) sighting) (runs []sighting, tries int) {
-	r := &reducer{Engine: e, runCandidate: run, ctx: ctx, best: first, chances: 1, careful: len(first.Trace.Steps) <= 2*fewCommands}
+	r := &reducer{Engine: e, runCandidate: run, ctx: ctx, best: first, chances: 1, careful: len(first.Trace.Steps) <= 2*subject.FewSteps}
 	if p.Hits < p.Runs {
 		r.chances = min(maxChances, 2*p.Runs/max(1, p.Hits))
 	}
@@ -134,7 +134,7 @@ func (r *reducer) attempt(t *trace.Trace, o drive.Options) sighting {
 		return sighting{}
 	}
 	s := r.seek(t, o)
-	if s.Violation != nil && !t.Virtual && len(t.Steps) <= 2*fewCommands {
+	if s.Violation != nil && !t.Virtual && len(t.Steps) <= 2*subject.FewSteps {
 		o.Fresh, o.Spares = o.Fresh || r.careful, max(o.Spares, 1)
 		if s = r.seek(t, o); s.Violation == nil {
 			r.missed.Store(true)
@@ -231,7 +231,7 @@ func (r *reducer) dropSetup() {
 	if bare := r.traits.without(t, features...); features != nil && r.try(0, append(smaller(bare), bare)...) != nil {
 		return
 	}
-	if r.try(0, smaller(t)...); len(features) > 1 && len(t.Steps) <= fewCommands {
+	if r.try(0, smaller(t)...); len(features) > 1 && len(t.Steps) <= subject.FewSteps {
 		t = r.trace()
 		r.dropFrom(len(features), func(gone map[int]bool) *trace.Trace {
 			return r.traits.without(t, slices.DeleteFunc(slices.Clone(features), func(f string) bool { return !gone[slices.Index(features, f)] })...)
@@ -286,7 +286,7 @@ func (r *reducer) dropClasses() {
 
 // dropFeatures tries without all the steps of a kind.
 func (r *reducer) dropFeatures() {
-	if len(r.trace().Steps) <= fewCommands {
+	if len(r.trace().Steps) <= subject.FewSteps {
 		return
 	}
 	t, index := r.trace(), map[string]int{}

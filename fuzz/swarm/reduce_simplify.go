@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/triage/confirm"
 )
@@ -156,7 +157,7 @@ var ordinaryNumbers = []string{"1", "100000"}
 // simplifyNumbers replaces the extreme numbers that a violation does not need, so that they do not become part of the trigger. It leaves
 // a command that may dial alone, because such a number can stand for 127.0.0.1.
 func (r *reducer) simplifyNumbers() {
-	for i := 0; i < len(r.trace().Steps) && r.trace().Commands() <= 2*fewCommands; i++ {
+	for i := 0; i < len(r.trace().Steps) && r.trace().Commands() <= 2*subject.FewSteps; i++ {
 		s := r.trace().Steps[i]
 		if c := r.traits.catalog.Named(s.Args); !s.IsCommand() || c == nil || c.MayDial() || s.Is("CONFIG") {
 			continue
@@ -182,7 +183,7 @@ func withArgument(t *trace.Trace, step, at int, values []string) (candidates []*
 
 // replaceByPlainest finds the commands for which any other of a class would do, so that they do not become part of the trigger.
 func (r *reducer) replaceByPlainest() {
-	for i := 0; i < len(r.trace().Steps) && r.trace().Commands() <= 2*fewCommands; i++ {
+	for i := 0; i < len(r.trace().Steps) && r.trace().Commands() <= 2*subject.FewSteps; i++ {
 		s := r.trace().Steps[i]
 		if !s.IsCommand() || s.Verb == trace.Await {
 			continue
@@ -223,7 +224,7 @@ func (e *Engine) withAwakeThreads(t *trace.Trace) *trace.Trace {
 }
 
 func (r *reducer) wakeThreads() {
-	if t := r.withAwakeThreads(r.trace()); t != nil && len(t.Steps) > fewCommands {
+	if t := r.withAwakeThreads(r.trace()); t != nil && len(t.Steps) > subject.FewSteps {
 		r.try(r.spares(), t)
 	}
 }

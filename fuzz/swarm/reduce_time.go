@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 )
 
@@ -100,7 +101,7 @@ func indexesOf(t *trace.Trace, is func(trace.Step) bool) (indexes []int) {
 var roundSleeps = []int{50, 250, 1500, 4000}
 
 func (r *reducer) shortenSleeps() {
-	for i := 0; i < len(r.trace().Steps) && r.trace().Commands() <= 2*fewCommands; i++ {
+	for i := 0; i < len(r.trace().Steps) && r.trace().Commands() <= 2*subject.FewSteps; i++ {
 		t := r.trace()
 		for _, ms := range roundSleeps {
 			steps := slices.Clone(t.Steps)

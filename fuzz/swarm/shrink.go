@@ -14,9 +14,6 @@ import (
 
 // This file connects the reducer with triage.
 
-// fewCommands is the length up to which a trace identifies its violation's trigger, even if its reduction was cut short.
-const fewCommands = subject.FewSteps
-
 // shrinker runs the candidates of one reduction.
 type shrinker struct {
 	*Engine

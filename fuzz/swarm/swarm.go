@@ -38,8 +38,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// OpenOptions say what an engine runs.
-type OpenOptions struct {
+// Options say what an engine runs.
+type Options struct {
 	// Describe asks each server for its commands and directives.
 	Describe func(context.Context, ...oracle.Driver) []*drive.Server
 	// File, if not empty, has the trace that every episode runs.
@@ -51,8 +51,8 @@ type OpenOptions struct {
 }
 
 // Open probes the servers of env. The engine's clusters last until ctx ends or it is closed.
-func Open(ctx context.Context, env campaign.Env, o OpenOptions) (_ *Engine, err error) {
-	opts := Options{Seeded: o.Seeded, AllowedFields: o.AllowedFields}
+func Open(ctx context.Context, env campaign.Env, o Options) (_ *Engine, err error) {
+	opts := derived{Seeded: o.Seeded, AllowedFields: o.AllowedFields}
 	if o.File != "" {
 		if opts.Trace, err = trace.Read(o.File); err != nil {
 			return nil, err
@@ -83,7 +83,7 @@ func Open(ctx context.Context, env campaign.Env, o OpenOptions) (_ *Engine, err 
 	if env.Oracle != nil {
 		opts.Reference = servers[1]
 	}
-	e, err := New(ctx, env, opts)
+	e, err := start(ctx, env, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func Open(ctx context.Context, env campaign.Env, o OpenOptions) (_ *Engine, err 
 }
 
 // ProbeClock says why the swarm cannot run the target in virtual time, or returns nil.
-func ProbeClock(ctx context.Context, env campaign.Env, o OpenOptions) error {
+func ProbeClock(ctx context.Context, env campaign.Env, o Options) error {
 	// Most servers fail this first part, which does not need the list of their commands.
 	if _, err := (&drive.Server{Driver: env.Target, Server: env.Server, Hook: env.Hook}).Startable(ctx).Probe(ctx); err != nil {
 		return err

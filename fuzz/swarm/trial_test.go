@@ -52,7 +52,7 @@ func groupsOf(ctx context.Context, t *testing.T, e *Engine) []*triage.Finding {
 
 func TestErrorRatesOfTraces(t *testing.T) {
 	t.Parallel()
-	opts := Options{Target: &drive.Server{Driver: capable{}, Catalog: cmdgen.NewCatalog(nil, nil)}, Trace: traceOf("STRLEN k")}
+	opts := derived{Target: &drive.Server{Driver: capable{}, Catalog: cmdgen.NewCatalog(nil, nil)}, Trace: traceOf("STRLEN k")}
 	racy := func(b *ratetest.Build) *model {
 		return new(model(func(*trace.Trace) *record.Violation { return map[bool]*record.Violation{true: crashIn("f")}[b.Fails()] }))
 	}

@@ -137,11 +137,11 @@ func validate(schema, doc []byte) error {
 // checkRun validates the summary and the log of a run directory, and returns the log. Every artifact that it names must exist.
 func checkRun(t *testing.T, dir string) (log []Line) {
 	t.Helper()
-	if err := validate(SummarySchema(), read(t, dir, "summary.json")); err != nil {
+	if err := validate(SummarySchema, read(t, dir, "summary.json")); err != nil {
 		t.Errorf("summary.json: %v", err)
 	}
 	for text := range bytes.Lines(read(t, dir, "log.jsonl")) {
-		if err := validate(LogSchema(), text); err != nil {
+		if err := validate(LogSchema, text); err != nil {
 			t.Errorf("%v\n%s", err, text)
 		}
 		var l Line

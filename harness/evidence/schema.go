@@ -2,16 +2,10 @@ package evidence
 
 import _ "embed" // the schemas
 
-// The JSON Schemas (2020-12) of what a run writes.
+// The JSON Schemas (2020-12) of one line of log.jsonl, and of summary.json.
 var (
 	//go:embed log.schema.json
-	logSchema []byte
+	LogSchema []byte
 	//go:embed summary.schema.json
-	summarySchema []byte
+	SummarySchema []byte
 )
-
-// LogSchema returns the JSON Schema of one line of log.jsonl.
-func LogSchema() []byte { return logSchema }
-
-// SummarySchema returns the JSON Schema of summary.json.
-func SummarySchema() []byte { return summarySchema }

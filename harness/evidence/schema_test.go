@@ -17,7 +17,7 @@ func TestLogSchemaRefuses(t *testing.T) {
 		m["seed"] = 7
 		return m
 	}
-	check := func(m map[string]any) error { return validate(LogSchema(), must(json.Marshal(m))) }
+	check := func(m map[string]any) error { return validate(LogSchema, must(json.Marshal(m))) }
 	if err := check(good()); err != nil {
 		t.Fatalf("a good line is refused: %v", err)
 	}

@@ -37,7 +37,7 @@ func TestMergeKeepsWhatNoShardTested(t *testing.T) {
 	if got := string(setuptest.Read(t, filepath.Join(dir, LcovFile))); got != "end_of_record\nend_of_record\n" {
 		t.Errorf("%s: %q", LcovFile, got)
 	}
-	if err := validate(SummarySchema(), setuptest.Read(t, filepath.Join(dir, "summary.json"))); err != nil {
+	if err := validate(SummarySchema, setuptest.Read(t, filepath.Join(dir, "summary.json"))); err != nil {
 		t.Error(err)
 	}
 }

@@ -48,15 +48,15 @@ func Align(want, got []string) []Row {
 			i, j = i+1, j+1
 		}
 		for ; i < wantEnd; i++ {
-			rows = append(rows, Row{Kind: Missing, WantLine: i + 1, Want: []Span{{Text: visible(want[i])}}})
+			rows = append(rows, Row{Kind: Missing, WantLine: i + 1, Want: []Span{{Text: safetext.EscapeAll(want[i])}}})
 		}
 		for ; j < gotEnd; j++ {
-			rows = append(rows, Row{Kind: Extra, GotLine: j + 1, Got: []Span{{Text: visible(got[j])}}})
+			rows = append(rows, Row{Kind: Extra, GotLine: j + 1, Got: []Span{{Text: safetext.EscapeAll(got[j])}}})
 		}
 	}
 	for _, p := range common(want, got) {
 		upTo(p[0], p[1])
-		s := []Span{{Text: visible(want[i])}}
+		s := []Span{{Text: safetext.EscapeAll(want[i])}}
 		rows = append(rows, Row{Kind: Same, WantLine: i + 1, GotLine: j + 1, Want: s, Got: s})
 		i, j = i+1, j+1
 	}
@@ -105,7 +105,7 @@ const maxMarked = 16 << 10
 
 // marks finds the words that changed within a line.
 func marks(want, got string) (a, b []Span) {
-	want, got = visible(want), visible(got)
+	want, got = safetext.EscapeAll(want), safetext.EscapeAll(got)
 	if len(want)+len(got) > maxMarked {
 		return ends(want, got)
 	}
@@ -188,6 +188,3 @@ func ends(want, got string) (a, b []Span) {
 	}
 	return cut(w), cut(g)
 }
-
-// visible escapes unprintable bytes: go-diff treats them all as equal, terminals interpret them, and XML rejects them.
-func visible(s string) string { return safetext.EscapeAll(s) }

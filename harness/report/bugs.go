@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // BugMarkdown renders the report of one bug as a Markdown document of its own.
@@ -79,7 +80,7 @@ func (m *markdown) bugs(indent string, pages []*bugpage.Page, open bool) {
 			return
 		}
 		title := strings.TrimPrefix(p.Status+": "+p.Title, ": ")
-		fmt.Fprintf(m, "\n%s%s<summary>%s</summary>\n", indent, tag, html.EscapeString(visible(title)))
+		fmt.Fprintf(m, "\n%s%s<summary>%s</summary>\n", indent, tag, html.EscapeString(safetext.EscapeAll(title)))
 		writeBug(&m.Builder, indent, p)
 		fmt.Fprintf(m, "\n%s</details>\n", indent)
 	}

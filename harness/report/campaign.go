@@ -17,7 +17,7 @@ func fuzzers(s *evidence.Summary) (out []fact) {
 		return nil
 	}
 	for _, f := range s.Campaign.Fuzzers {
-		out = append(out, fact{visible(f.Name), visible(f.Work)})
+		out = append(out, fact{safetext.EscapeAll(f.Name), safetext.EscapeAll(f.Work)})
 	}
 	return out
 }
@@ -51,7 +51,7 @@ func coverageRows(s *evidence.Summary) (rows []coverageRow) {
 		kinds = s.Campaign.Coverage
 	}
 	for _, c := range kinds {
-		row := coverageRow{Kind: visible(cmp.Or(kindTitles[c.Kind], c.Kind)), Met: fmt.Sprint(c.Met)}
+		row := coverageRow{Kind: safetext.EscapeAll(cmp.Or(kindTitles[c.Kind], c.Kind)), Met: fmt.Sprint(c.Met)}
 		if c.Total > 0 {
 			row.Met = fmt.Sprintf("%d of %d (%d %%)", c.Met, c.Total, 100*c.Met/c.Total)
 		}
@@ -61,7 +61,7 @@ func coverageRows(s *evidence.Summary) (rows []coverageRow) {
 				names = append(names, fmt.Sprintf("and %d more in summary.json", len(c.Missing)-i))
 				break
 			}
-			names = append(names, visible(strings.TrimPrefix(name, c.Kind+":")))
+			names = append(names, safetext.EscapeAll(strings.TrimPrefix(name, c.Kind+":")))
 		}
 		row.Missing = strings.Join(names, ", ")
 		rows = append(rows, row)
@@ -76,7 +76,7 @@ func campaignDetails(s *evidence.Summary) string {
 	}
 	var b strings.Builder
 	for _, line := range s.Campaign.Details {
-		b.WriteString(visible(line) + "\n")
+		b.WriteString(safetext.EscapeAll(line) + "\n")
 	}
 	for _, row := range coverageRows(s) {
 		b.WriteString(strings.TrimSuffix(fmt.Sprintf("coverage of %s: %s, not %s", row.Kind, row.Met, row.Missing), ", not ") + "\n")
@@ -113,7 +113,7 @@ func (f *finding) fuzzed() string {
 		text += firstLines("after", p.Trigger)
 	}
 	if len(c.Causes) > 0 {
-		text += labeled("cause", safetext.Ellipsis(visible(c.Causes[0]), maxCode))
+		text += labeled("cause", safetext.Ellipsis(safetext.EscapeAll(c.Causes[0]), maxCode))
 	}
 	if p := c.Bug; p != nil {
 		text += firstLines("stack", p.Stack)
@@ -122,7 +122,7 @@ func (f *finding) fuzzed() string {
 		} else {
 			text += firstLines("steps", p.Steps)
 		}
-		text += optional("bug", visible(p.Row))
+		text += optional("bug", safetext.EscapeAll(p.Row))
 	}
-	return text + optional("also", f.alike()) + optional("seen", visible(c.About))
+	return text + optional("also", f.alike()) + optional("seen", safetext.EscapeAll(c.About))
 }

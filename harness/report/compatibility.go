@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/scorecard"
 	"github.com/slotdiff/slotdiff/internal/plural"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // These are the files of the compatibility table.
@@ -143,7 +144,7 @@ func compatibilityText(s *evidence.Summary) string {
 	if c == nil || len(s.Cases)+s.Progress.KeptCases == 1 {
 		return ""
 	}
-	line := "compatibility: " + visible(c.Headline())
+	line := "compatibility: " + safetext.EscapeAll(c.Headline())
 	if gain := c.All.Same - s.Progress.SameBefore; s.Progress.Cases > 0 && gain != 0 {
 		line += fmt.Sprintf(", %+d since the last run", gain)
 	}

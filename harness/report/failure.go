@@ -28,7 +28,7 @@ func (f *finding) full() string {
 	c := f.first
 	name, body := c.Case+" ["+c.Mode+"]", f.stepped
 	if f.ofCampaign {
-		name, body = safetext.Ellipsis(visible(f.title), maxCode), f.fuzzed
+		name, body = safetext.Ellipsis(safetext.EscapeAll(f.title), maxCode), f.fuzzed
 	}
 	text := style[f.class].Render(f.label()) + " " + bold.Render(name) + "\n" + optional("means", f.meaning()) + body()
 	if c.ReplayCmd == "" {
@@ -50,14 +50,14 @@ func (f *finding) stepped() string {
 	}
 	text += labeledLines("repro", f.crashSteps())
 	if len(f.hits) > 0 && f.hits[0].Follows {
-		text += labeled("follows", visible(f.title))
+		text += labeled("follows", safetext.EscapeAll(f.title))
 	}
-	text += optional("effect", f.effect()) + optional("why", visible(f.why())) + optional("reason", c.Reason)
+	text += optional("effect", f.effect()) + optional("why", safetext.EscapeAll(f.why())) + optional("reason", c.Reason)
 	if step != nil {
 		text += difference(c, step) + optional("legend", cellLegend(step)) + opinions(step)
 	}
 	if len(f.hits) > 0 {
-		text += optional("data", visible(f.hits[0].Data))
+		text += optional("data", safetext.EscapeAll(f.hits[0].Data))
 	}
 	if i := slices.IndexFunc(c.Differences, func(d verdict.Cause) bool { return d.Remark != "" }); i >= 0 {
 		text += labeled("bug", c.Differences[i].Remark)
@@ -213,9 +213,9 @@ func opinions(step *evidence.StepEntry) (text string) {
 		}
 		says := "the same as the target"
 		if at < len(o.Lines) {
-			says = safetext.Ellipsis(visible(strings.TrimSpace(o.Lines[at])), longLine)
+			says = safetext.Ellipsis(safetext.EscapeAll(strings.TrimSpace(o.Lines[at])), longLine)
 		} else if at < len(got) {
-			says = "ends before " + safetext.Ellipsis(visible(strings.TrimSpace(got[at])), longLine)
+			says = "ends before " + safetext.Ellipsis(safetext.EscapeAll(strings.TrimSpace(got[at])), longLine)
 		}
 		text += labeled([]string{"servers", ""}[min(i, 1)], says+"  "+faint.Render("("+strings.Join(o.Servers, ", ")+")"))
 	}
@@ -283,7 +283,7 @@ func shorten(list []Span) []Span {
 func labeledLines(label string, lines []string) string {
 	var text strings.Builder
 	for _, line := range lines {
-		text.WriteString(labeled(label, visible(line)))
+		text.WriteString(labeled(label, safetext.EscapeAll(line)))
 		label = ""
 	}
 	return text.String()

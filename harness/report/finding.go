@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/internal/plural"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // accepted lists the accepted causes, each with its reason.
@@ -32,7 +33,7 @@ func written(s *evidence.Summary) []finding {
 
 // headline returns the finding in one line, such as "CHANGED (TARGET-CRASH) in 7 cases: signal 11 ...".
 func (f *finding) headline() string {
-	return fmt.Sprintf("%s in %s: %s", f.label(), f.extent(), visible(f.titled(firstLine(f.title))))
+	return fmt.Sprintf("%s in %s: %s", f.label(), f.extent(), safetext.EscapeAll(f.titled(firstLine(f.title))))
 }
 
 // extent says how often the finding was seen: "7 cases", or in a campaign "2 findings".

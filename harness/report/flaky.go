@@ -37,5 +37,5 @@ func firstResult(why string) string {
 	if v, rest, _ := strings.Cut(why, ": "); slices.Contains(verdict.All(), verdict.Verdict(v)) {
 		why = rest
 	}
-	return visible(why)
+	return safetext.EscapeAll(why)
 }

@@ -284,7 +284,7 @@ func block(b *strings.Builder, indent, language string, lines []string) {
 	fmt.Fprintf(b, "\n%s%s%s\n", indent, fence, language)
 	for _, l := range lines {
 		for part := range strings.SplitSeq(l, "\n") {
-			fmt.Fprintf(b, "%s%s\n", indent, safetext.Ellipsis(visible(part), maxMessage))
+			fmt.Fprintf(b, "%s%s\n", indent, safetext.Ellipsis(safetext.EscapeAll(part), maxMessage))
 		}
 	}
 	fmt.Fprintf(b, "%s%s\n", indent, fence)
@@ -292,7 +292,7 @@ func block(b *strings.Builder, indent, language string, lines []string) {
 
 // code formats a line as inline code, whatever it contains.
 func code(s string) string {
-	s = safetext.Ellipsis(visible(firstLine(s)), maxCode)
+	s = safetext.Ellipsis(safetext.EscapeAll(firstLine(s)), maxCode)
 	fence := strings.Repeat("`", longestRun(s)+1)
 	if strings.HasPrefix(s, "`") || strings.HasSuffix(s, "`") || s == "" {
 		s = " " + s + " "
@@ -310,7 +310,7 @@ func longestRun(s string) (longest int) {
 
 // prose escapes free text so that none of it is markup.
 func prose(s string) string {
-	s = visible(strings.Join(strings.Fields(s), " "))
+	s = safetext.EscapeAll(strings.Join(strings.Fields(s), " "))
 	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;",
 		`\`, `\\`, "*", `\*`, "_", `\_`, "`", "\\`", "[", `\[`, "]", `\]`, "|", `\|`).Replace(s)
 }

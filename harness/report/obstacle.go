@@ -59,5 +59,5 @@ func obstacle(s *evidence.Summary) string {
 		return ""
 	}
 	worst := slices.MaxFunc(slices.Sorted(maps.Keys(cases)), func(a, b string) int { return cmp.Or(ofClients[a]-ofClients[b], cases[a]-cases[b]) })
-	return fmt.Sprintf("for %s that could not be compared, %s", plural.Of(cases[worst], "case"), safetext.Ellipsis(visible(example[worst]), maxHeadline))
+	return fmt.Sprintf("for %s that could not be compared, %s", plural.Of(cases[worst], "case"), safetext.Ellipsis(safetext.EscapeAll(example[worst]), maxHeadline))
 }

@@ -49,7 +49,7 @@ func sightingTitle(c *evidence.CaseEntry) string {
 	if c.Cause == outcome.Shipped || c.Cause == outcome.MayHaveShipped {
 		return "a failure that may be in both builds"
 	}
-	return safetext.Ellipsis(visible(c.Cause), maxCause)
+	return safetext.Ellipsis(safetext.EscapeAll(c.Cause), maxCause)
 }
 
 // asides has a line for each thing that went wrong without being a finding: an inherited or a fixed failure, or a fuzzer's failure that did not
@@ -66,14 +66,14 @@ func asides(s *evidence.Summary) (out []fact) {
 		if n := len(r.Cases); r.Title == outcome.Shipped {
 			where = plural.Of(n, "case") + "; " + howToShow
 		} else if s.Campaign != nil {
-			where = visible(r.Cases[0].About)
+			where = safetext.EscapeAll(r.Cases[0].About)
 		} else if n > 1 {
 			where += fmt.Sprintf(" and %d more", n-1)
 		}
-		out = append(out, fact{name, fmt.Sprintf("%s (%s)", safetext.Ellipsis(visible(r.Title), maxCause), where)})
+		out = append(out, fact{name, fmt.Sprintf("%s (%s)", safetext.Ellipsis(safetext.EscapeAll(r.Title), maxCause), where)})
 	}
 	for _, c := range sightings(s) {
-		out = append(out, fact{string(outcome.WordUnclear), sightingTitle(&c) + "; it did not repeat; replay: " + visible(c.ReplayCmd)})
+		out = append(out, fact{string(outcome.WordUnclear), sightingTitle(&c) + "; it did not repeat; replay: " + safetext.EscapeAll(c.ReplayCmd)})
 	}
 	return out
 }
@@ -127,7 +127,7 @@ func asidesText(s *evidence.Summary, retried, verbose bool) string {
 		}
 	}
 	for _, p := range s.Bugs.Others {
-		all = append(all, fact{p.Status, visible(fmt.Sprintf("%s (%s)", safetext.Ellipsis(p.Title, maxCause), strings.TrimSuffix(p.ID+"; "+p.Note, "; ")))})
+		all = append(all, fact{p.Status, safetext.EscapeAll(fmt.Sprintf("%s (%s)", safetext.Ellipsis(p.Title, maxCause), strings.TrimSuffix(p.ID+"; "+p.Note, "; ")))})
 	}
 	if s.Campaign != nil && s.Campaign.Withheld != "" {
 		all = append(all, fact{"withheld", s.Campaign.Withheld})

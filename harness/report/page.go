@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // pageData is what the templates show.
@@ -80,7 +81,7 @@ func newPage(s *evidence.Summary) *pageData {
 	p.Amount, p.Words, p.Scores = amount(s), wordsIn(s), scoreRows(s)
 	p.Asides, p.Fuzzers, p.Coverage = asides(s), fuzzers(s), coverageRows(s)
 	for _, line := range leftOut(s) {
-		p.Omitted = append(p.Omitted, visible(line))
+		p.Omitted = append(p.Omitted, safetext.EscapeAll(line))
 	}
 	ids := anchors{}
 	who := map[string]string{"recorded": "recorded", "oracle": p.Against, "target": p.Target}

@@ -55,7 +55,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 	var out []*causeView
 	byKey := map[string]*causeView{}
 	add := func(key string, e evidence.CauseEntry) *causeView {
-		c := &causeView{CauseEntry: e, Anchor: ids.add("cause", slug(key)), Mark: kindMarks[e.Kind], Title: visible(e.Title)}
+		c := &causeView{CauseEntry: e, Anchor: ids.add("cause", slug(key)), Mark: kindMarks[e.Kind], Title: safetext.EscapeAll(e.Title)}
 		if c.Mark != "" {
 			// In a title such as "target: crash at SPUBLISH: server crashed", the words before " at " only repeat c.Mark.
 			if _, at, ok := strings.Cut(c.Title, " at "); ok {
@@ -89,35 +89,35 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		}
 		v := add(e.Cause, e)
 		v.namesData = f.hits[0].Data != ""
-		if v.Apart = visible(f.apart); v.Mark == "" {
+		if v.Apart = safetext.EscapeAll(f.apart); v.Mark == "" {
 			v.Key = e.Cause
 		}
 		if _, step := f.step(); step != nil && f.known == "" {
 			for line := range strings.Lines(strings.Join(f.leadUp(step), "\n")) {
-				v.Steps += safetext.Ellipsis(visible(strings.TrimSuffix(line, "\n")), maxMessage) + "\n"
+				v.Steps += safetext.Ellipsis(safetext.EscapeAll(strings.TrimSuffix(line, "\n")), maxMessage) + "\n"
 			}
 			for _, line := range f.changed(s, step) {
-				v.Diff = append(v.Diff, diffLine{map[byte]string{'-': "want", '+': "got"}[line[0]], safetext.Ellipsis(visible(line), maxMessage)})
+				v.Diff = append(v.Diff, diffLine{map[byte]string{'-': "want", '+': "got"}[line[0]], safetext.Ellipsis(safetext.EscapeAll(line), maxMessage)})
 			}
 		}
 		if f.change && !f.isCell() {
-			v.About = visible(f.first.About)
+			v.About = safetext.EscapeAll(f.first.About)
 		}
-		v.About = cmp.Or(visible(f.plainly()), v.About)
+		v.About = cmp.Or(safetext.EscapeAll(f.plainly()), v.About)
 		if h := f.hits[0]; f.isCell() {
-			want, got := marks(visible(h.Want), visible(h.Got))
-			v.Title, v.Short = visible(h.Cell.Call), short{Label: h.Cell.Situation, Want: excerpt(want), Got: excerpt(got)}
+			want, got := marks(safetext.EscapeAll(h.Want), safetext.EscapeAll(h.Got))
+			v.Title, v.Short = safetext.EscapeAll(h.Cell.Call), short{Label: h.Cell.Situation, Want: excerpt(want), Got: excerpt(got)}
 		}
 		if steps := f.crashSteps(); steps != nil {
 			v.Steps = safetext.Lines(strings.Join(steps, "\n")) + "\n"
 		}
 		if f.isAddition() {
-			v.About = novelty(f.hits[0].Added, visible) + "."
+			v.About = novelty(f.hits[0].Added, safetext.EscapeAll) + "."
 		} else if options := f.gained(); options != "" {
-			v.About = visible("New or changed options: " + options)
+			v.About = safetext.EscapeAll("New or changed options: " + options)
 		}
 		for _, h := range f.hits.Others() {
-			v.Also = append(v.Also, otherView{visible(h.Caption()), views[h.In]})
+			v.Also = append(v.Also, otherView{safetext.EscapeAll(h.Caption()), views[h.In]})
 		}
 		for _, c := range f.hits.Cases() {
 			show(v, views[c])
@@ -237,7 +237,7 @@ func text(list []Span) string {
 // Name is the cause in a few words, without its kind.
 func (c *causeView) Name() string {
 	if k := causekey.Parse(c.Cause); k.Kind == c.Kind {
-		return visible(k.Name())
+		return safetext.EscapeAll(k.Name())
 	}
-	return visible(c.Cause) // a derived cause has no key
+	return safetext.EscapeAll(c.Cause) // a derived cause has no key
 }

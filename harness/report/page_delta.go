@@ -53,7 +53,7 @@ func newDelta(s *evidence.StepEntry, who map[string]string) delta {
 	}
 	if wantName == "oracle" && !slices.Equal(want, s.Want) && len(s.Want) > 0 {
 		for _, l := range s.Want {
-			d.Recorded = append(d.Recorded, visible(l))
+			d.Recorded = append(d.Recorded, safetext.EscapeAll(l))
 		}
 	}
 	switch {

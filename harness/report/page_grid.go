@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // gridView is the table of a run's sheets: a row for each command, and a group of columns for each case.
@@ -54,7 +55,7 @@ func (p *pageData) Grid() *gridView {
 	var cells outcome.Tally
 	for i := range p.Cases {
 		c := &p.Cases[i]
-		group := gridGroup{Name: visible(c.Case[strings.LastIndexByte(c.Case, '/')+1:]), rows: map[string]string{}}
+		group := gridGroup{Name: safetext.EscapeAll(c.Case[strings.LastIndexByte(c.Case, '/')+1:]), rows: map[string]string{}}
 		for _, g := range c.Grids {
 			cells.Merge(g.Cells)
 			for name, marks := range g.Rows {
@@ -71,7 +72,7 @@ func (p *pageData) Grid() *gridView {
 	}
 	view.Counts = cells.ByWord().String()
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		row := gridRow{Name: visible(name)}
+		row := gridRow{Name: safetext.EscapeAll(name)}
 		for _, g := range view.Groups {
 			row.Marks = append(row.Marks, strings.TrimRight(g.rows[name], string(verdict.NoCell)))
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -47,7 +48,7 @@ func headline(s *evidence.Summary) string {
 // Unfinished says why some cases have no result, or returns "".
 func (p *pageData) Unfinished() string {
 	if p.Campaign != nil {
-		return visible(p.Campaign.Incomplete)
+		return safetext.EscapeAll(p.Campaign.Incomplete)
 	}
 	if !p.Interrupted {
 		return ""

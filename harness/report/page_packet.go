@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -47,12 +48,12 @@ func packetRows(want, got []string) (rows []diffRow, same string) {
 		r := diffRow{Row: Row{Kind: Changed}, Label: name, Meaning: meanings[name]}
 		switch {
 		case g == nil:
-			r.Kind, r.Want = Missing, []Span{{Text: visible(w.value), Mark: true}}
+			r.Kind, r.Want = Missing, []Span{{Text: safetext.EscapeAll(w.value), Mark: true}}
 		case w == nil:
-			r.Kind, r.Got = Extra, []Span{{Text: visible(g.value), Mark: true}}
+			r.Kind, r.Got = Extra, []Span{{Text: safetext.EscapeAll(g.value), Mark: true}}
 		case w.value == g.value:
 			if name != "type" { // the table heading shows the type
-				equal = append(equal, visible(name+"="+w.value))
+				equal = append(equal, safetext.EscapeAll(name+"="+w.value))
 			}
 			return
 		default:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // sequence is the sequence diagram of a case, up to the difference. Each actor has a lane (a vertical line), and each message is a
@@ -97,7 +98,7 @@ func (d *drawing) phase(p *evidence.Phase) {
 		return
 	}
 	if p.Title != "" {
-		d.messages = append(d.messages, diagramMessage{event: event{Phase: visible(p.Title)}})
+		d.messages = append(d.messages, diagramMessage{event: event{Phase: safetext.EscapeAll(p.Title)}})
 	}
 	passed, bad := p.Passed, p.Bad
 	for len(passed)+len(bad) > 0 {
@@ -148,7 +149,7 @@ func (d *drawing) step(text string, e event) {
 	if m.Answer == "ok" || m.Answer == "+OK" {
 		m.Answer = ""
 	}
-	m.Text, m.Answer, m.Wrong = visible(within.ReplaceAllString(m.Text, "")), visible(m.Answer), visible(m.Wrong)
+	m.Text, m.Answer, m.Wrong = safetext.EscapeAll(within.ReplaceAllString(m.Text, "")), safetext.EscapeAll(m.Answer), safetext.EscapeAll(m.Wrong)
 	d.messages = append(d.messages, m)
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/evidence/overview"
 	"github.com/slotdiff/slotdiff/internal/plural"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // maxChanges is how many causes a run names for each trend, such as "newly right", without -v.
@@ -39,7 +40,7 @@ func progressText(s *evidence.Summary, opts Options) string {
 		}
 		for _, c := range changes {
 			where := " (" + plural.Of(len(c.Cases), "case") + ")"
-			fmt.Fprintln(&b, ansi.Truncate(fmt.Sprintf("  %s: %s", trend, visible(firstLine(c.Title))), opts.lineWidth()-len(where), "…")+where)
+			fmt.Fprintln(&b, ansi.Truncate(fmt.Sprintf("  %s: %s", trend, safetext.EscapeAll(firstLine(c.Title))), opts.lineWidth()-len(where), "…")+where)
 		}
 	}
 	return "since the last run: " + cmp.Or(strings.Join(counts, ", "), "nothing is newly right or wrong") + "\n" + b.String()

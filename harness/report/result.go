@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/plural"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // This file writes the result, with which a run and a campaign end alike.
@@ -32,21 +33,21 @@ const maxLeftOut = 4
 // resultText says how a run has ended, what it has tested and left out, and what to do next. The path of the report comes last.
 func resultText(s *evidence.Summary, list []finding, dir string, opts Options) string {
 	lines := []string{
-		style[worst(s)].Bold(true).Render(fmt.Sprintf("result: %s (exit code %d)%s", visible(ending(s, list)), s.ExitCode, clockWarning(s))),
-		"tested: " + visible(tested(s)) + ", in " + took(s.DurationMS),
+		style[worst(s)].Bold(true).Render(fmt.Sprintf("result: %s (exit code %d)%s", safetext.EscapeAll(ending(s, list)), s.ExitCode, clockWarning(s))),
+		"tested: " + safetext.EscapeAll(tested(s)) + ", in " + took(s.DurationMS),
 	}
 	for _, f := range fuzzers(s) {
 		lines = append(lines, fmt.Sprintf("  %-9s %s", f.Name, f.Value))
 	}
 	for _, line := range s.Bugs.Joined {
-		lines = append(lines, visible(line))
+		lines = append(lines, safetext.EscapeAll(line))
 	}
 	reasons := leftOut(s)
 	if more := len(reasons) - maxLeftOut; more > 1 && !opts.Verbose {
 		reasons = append(reasons[:maxLeftOut], fmt.Sprintf("%d more things, which the report lists", more))
 	}
 	for _, reason := range reasons {
-		lines = append(lines, "left out: "+visible(reason))
+		lines = append(lines, "left out: "+safetext.EscapeAll(reason))
 	}
 	for _, step := range nextSteps(s, list, dir) {
 		lines = append(lines, "next: "+step)
@@ -58,7 +59,7 @@ func resultText(s *evidence.Summary, list []finding, dir string, opts Options) s
 		lines = append(lines, nothingFound(s))
 	}
 	if s.Campaign != nil && s.Campaign.Index != "" {
-		lines = append(lines, faint.Render("bugs: "+visible(s.Campaign.Index)))
+		lines = append(lines, faint.Render("bugs: "+safetext.EscapeAll(s.Campaign.Index)))
 	}
 	if dir != "" {
 		lines = append(lines, faint.Render("report: "+path.Join(dir, "report.html")))

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/plural"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // scored reports whether a run is shown with the score of its profiles. One case has no score worth a table.
@@ -39,7 +40,7 @@ func next(sum *evidence.Summary, s evidence.Score) string {
 	if s.Next == "" || sum.BetweenReleases() {
 		return ""
 	}
-	return fmt.Sprintf("%s (%s)", ansi.Truncate(visible(toImplement(sum, s.Next)), maxCause, "…"), plural.Of(s.NextCases, "case"))
+	return fmt.Sprintf("%s (%s)", ansi.Truncate(safetext.EscapeAll(toImplement(sum, s.Next)), maxCause, "…"), plural.Of(s.NextCases, "case"))
 }
 
 // toImplement names a cause in the words of someone who has to fix it, for example as the name of the missing command.
@@ -188,7 +189,7 @@ func writeLacking(b *strings.Builder, list []finding) {
 	for _, f := range list {
 		if f.evidence != "" {
 			fmt.Fprintf(b, "%s%s %s  %s\n", gap, style[f.class].Render(f.label()), bold.Render(f.title),
-				faint.Render("("+ansi.Truncate(visible(f.evidence), 80, "…")+")"))
+				faint.Render("("+ansi.Truncate(safetext.EscapeAll(f.evidence), 80, "…")+")"))
 			gap = ""
 		}
 	}

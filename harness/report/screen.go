@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/internal/plural"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Limits that make the end of a run fit one screen.
@@ -43,7 +44,7 @@ func writeFindings(b *strings.Builder, s *evidence.Summary, bad []finding, opts 
 		if f := &list[i]; f.written == "" {
 			b.WriteString(f.full())
 		} else {
-			b.WriteString(style[f.class].Render(f.label()) + " " + bold.Render(ansi.Truncate(visible(f.title), logWidth, "…")) + "\n" +
+			b.WriteString(style[f.class].Render(f.label()) + " " + bold.Render(ansi.Truncate(safetext.EscapeAll(f.title), logWidth, "…")) + "\n" +
 				optional("also", f.alike()) + labeled("at", f.place()+", written to "+f.written))
 		}
 	}
@@ -85,7 +86,7 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 		if f.isDocumented() {
 			what = "documented: " + what
 		}
-		b.WriteString(row(f.class, f.rank(), f.count, visible(what), visible(f.at())))
+		b.WriteString(row(f.class, f.rank(), f.count, safetext.EscapeAll(what), safetext.EscapeAll(f.at())))
 	}
 	if rest := list[len(shown):]; len(rest) > 0 {
 		fmt.Fprintf(b, "%d more in the report: %s\n", len(rest), byRank(rest))
@@ -129,7 +130,7 @@ func (f *finding) example(width int) string {
 		return ""
 	}
 	line := func(label, text string) string {
-		return ansi.Truncate(label+visible(firstLine(text)), width, "…") + "\n"
+		return ansi.Truncate(label+safetext.EscapeAll(firstLine(text)), width, "…") + "\n"
 	}
 	return line("the first: ", step.Text) + line("  want     ", f.hits[0].Want) + line("  got      ", f.hits[0].Got)
 }
@@ -154,7 +155,7 @@ func (f *finding) summary() string {
 		return f.title
 	}
 	if f.isAddition() {
-		return novelty(f.hits[0].Added, visible)
+		return novelty(f.hits[0].Added, safetext.EscapeAll)
 	}
 	if text := f.plainly(); text != "" {
 		return text
@@ -221,7 +222,7 @@ func notRunText(s *evidence.Summary, all []finding) string {
 	for _, f := range all {
 		if f.isLack() {
 			keys = append(keys, f.causes[0])
-			names = append(names, fmt.Sprintf("%s (%d)", visible(causekey.Parse(f.causes[0]).Lacked()), f.count))
+			names = append(names, fmt.Sprintf("%s (%d)", safetext.EscapeAll(causekey.Parse(f.causes[0]).Lacked()), f.count))
 		}
 	}
 	if keys == nil {

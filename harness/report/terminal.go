@@ -276,7 +276,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	}
 	writeFindings(&b, s, list, t.opts)
 	b.WriteString("\n")
-	for _, line := range additionLines(s, visible) {
+	for _, line := range additionLines(s, safetext.EscapeAll) {
 		b.WriteString(line + "\n")
 	}
 	if len(list) > 0 {
@@ -305,7 +305,7 @@ func caseLine(e *evidence.CaseEntry, reported, verbose bool) string {
 	line := fmt.Sprintf("%s %s [%s]  %s", style[e.Verdict].Render(fmt.Sprintf("%-12s", label)), e.Case, e.Mode,
 		faint.Render(took(e.DurationMS)))
 	if e.Verdict != verdict.Pass && e.Cause != "" && !reported {
-		line += "  " + ansi.Truncate(visible(firstLine(e.Cause)), maxCause, "…")
+		line += "  " + ansi.Truncate(safetext.EscapeAll(firstLine(e.Cause)), maxCause, "…")
 	}
 	return line
 }

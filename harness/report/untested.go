@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence/overview"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/plural"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -62,7 +63,7 @@ func coverageDoubts(s *evidence.Summary) (parts []untestedPart) {
 func coverageParts(s *evidence.Summary) []untestedPart {
 	c, parts, never := s.Untested.Coverage, coverageDoubts(s), "may not have run"
 	if c.Probes && c.Changes == nil {
-		return []untestedPart{{Text: "It is not known which changed lines ran, because they got no breakpoints: " + visible(c.Error) + ".", Urgent: true}}
+		return []untestedPart{{Text: "It is not known which changed lines ran, because they got no breakpoints: " + safetext.EscapeAll(c.Error) + ".", Urgent: true}}
 	}
 	for i := range parts {
 		parts[i].Urgent = true
@@ -136,7 +137,7 @@ func gapAnnotations(s *evidence.Summary) (out []string) {
 	}
 	for _, g := range s.Untested.Coverage.Changes.Gaps {
 		if len(g.Lines) > 0 {
-			out = append(out, annotation("notice", visible(strings.TrimSpace(g.File+":"+g.Ranges()+" "+g.Function)), "file="+property(g.File),
+			out = append(out, annotation("notice", safetext.EscapeAll(strings.TrimSpace(g.File+":"+g.Ranges()+" "+g.Function)), "file="+property(g.File),
 				fmt.Sprintf("line=%d,endLine=%d", g.Lines[0], g.Lines[len(g.Lines)-1]), "title="+plural.Of(len(g.Lines), "changed line")+" never ran"))
 		}
 	}
@@ -175,9 +176,9 @@ func Untested(s *evidence.Summary) (lines []string) {
 		switch {
 		case p.Minor:
 		case p.Rows:
-			lines = append(lines, strings.Join(append([]string{p.Text}, firstItems(p.Items, maxRows, visible)...), "\n  "))
+			lines = append(lines, strings.Join(append([]string{p.Text}, firstItems(p.Items, maxRows, safetext.EscapeAll)...), "\n  "))
 		default:
-			lines = append(lines, strings.TrimSpace(p.Text+" "+strings.Join(firstItems(p.Items, maxNames, visible), ", ")))
+			lines = append(lines, strings.TrimSpace(p.Text+" "+strings.Join(firstItems(p.Items, maxNames, safetext.EscapeAll), ", ")))
 		}
 	}
 	return lines

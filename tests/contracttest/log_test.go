@@ -33,7 +33,7 @@ var kept logged
 
 var schema = sync.OnceValues(func() (*jsonschema.Resolved, error) {
 	var s jsonschema.Schema
-	if err := json.Unmarshal(evidence.LogSchema(), &s); err != nil {
+	if err := json.Unmarshal(evidence.LogSchema, &s); err != nil {
 		return nil, err
 	}
 	return s.Resolve(nil)

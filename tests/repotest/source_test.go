@@ -11,26 +11,10 @@ import (
 // maxLines is how long a file may be without a reason.
 const maxLines = 500
 
-// longFiles are files of more than maxLines lines, each with the reason why it
-// would read worse in pieces.
-var longFiles = map[string]string{}
-
 func TestFileLength(t *testing.T) {
-	seen := map[string]bool{}
 	for _, f := range goFiles(t) {
-		n := strings.Count(f.src, "\n")
-		reason, listed := longFiles[f.path]
-		seen[f.path] = true
-		switch {
-		case n > maxLines && !f.generated() && !listed:
-			t.Errorf("%s has %d lines: one concern a file; a file over %d needs an entry in longFiles with its reason", f.path, n, maxLines)
-		case listed && (n <= maxLines || reason == ""):
-			t.Errorf("%s has %d lines: take it off longFiles", f.path, n)
-		}
-	}
-	for name := range longFiles {
-		if !seen[name] {
-			t.Errorf("longFiles names %s, which is not there", name)
+		if n := strings.Count(f.src, "\n"); n > maxLines && !f.generated() {
+			t.Errorf("%s has %d lines, want at most %d: give each concern its own file", f.path, n, maxLines)
 		}
 	}
 }

@@ -42,7 +42,6 @@ a/subscriber SSUBSCRIBE c
 `
 
 const (
-	headerLen    = packetmatrix.HeaderLen
 	fromStranger = "sender={stranger}"
 	hostname     = "ext=0:h\x00"
 	// unknownExt is an extension without a payload, of a type that neither Redis nor Valkey knows.
@@ -81,7 +80,7 @@ func body(typ string) (words []string, ends []int) {
 	case "MODULE":
 		words, sizes = []string{"bytes=moduleid", "u32=3", "u8=1", "bytes=abc"}, []int{8, 4, 1, 3}
 	}
-	ends = []int{headerLen}
+	ends = []int{packetmatrix.HeaderLen}
 	for _, size := range sizes {
 		ends = append(ends, ends[len(ends)-1]+size)
 	}
@@ -96,16 +95,16 @@ func valid(typ string, more ...string) []string {
 
 func frames(add addPacket) {
 	for _, sig := range []string{"", "sig=rCmb", "sig=RcMB", "sig=RCMb", "sig=RCmc"} {
-		for _, n := range []uint32{0, 7, 8, 9, 14, 16, headerLen - 1, headerLen, headerLen + 1, 2 * headerLen, 1<<16 + headerLen, 1 << 31, math.MaxUint32} {
-			if sig == "" || n == 8 || n == headerLen {
+		for _, n := range []uint32{0, 7, 8, 9, 14, 16, packetmatrix.HeaderLen - 1, packetmatrix.HeaderLen, packetmatrix.HeaderLen + 1, 2 * packetmatrix.HeaderLen, 1<<16 + packetmatrix.HeaderLen, 1 << 31, math.MaxUint32} {
+			if sig == "" || n == 8 || n == packetmatrix.HeaderLen {
 				add("PING", sig, word("totlen", n), "truncate=8")
 			}
-			if sig == "" && n != 8 || n == headerLen { // after only 8 bytes, Redis may count the packet as a fence
+			if sig == "" && n != 8 || n == packetmatrix.HeaderLen { // after only 8 bytes, Redis may count the packet as a fence
 				add("PING", sig, word("totlen", n))
 			}
 		}
 	}
-	for _, n := range []int{1, 4, 7, 9, 14, headerLen - 1} {
+	for _, n := range []int{1, 4, 7, 9, 14, packetmatrix.HeaderLen - 1} {
 		add("PING", word("truncate", n))
 	}
 	for _, typ := range allTypes {
@@ -113,21 +112,21 @@ func frames(add addPacket) {
 			add(valid(typ, word("ver", version))...)
 		}
 		add(valid(typ, "times=2")...)
-		add(typ, word("totlen", headerLen-1), word("truncate", headerLen-1))
+		add(typ, word("totlen", packetmatrix.HeaderLen-1), word("truncate", packetmatrix.HeaderLen-1))
 	}
 	for _, typ := range []int{12, 0xff, 0x100, 0x103, 0x7fff, 0x8000, 0xffff} {
 		add(strconv.Itoa(typ))
 		add(strconv.Itoa(typ), "bytes={other}")
 	}
 	_, ends := body("PING")
-	for _, cut := range []int{1, 4, 7, 8, 9, 14, headerLen - 1, headerLen, headerLen + 1, ends[len(ends)-1] - 1} {
+	for _, cut := range []int{1, 4, 7, 8, 9, 14, packetmatrix.HeaderLen - 1, packetmatrix.HeaderLen, packetmatrix.HeaderLen + 1, ends[len(ends)-1] - 1} {
 		add(valid("PING", word("cut", cut))...)
-		add(valid("PING", word("lead", headerLen), word("cut", cut))...)
+		add(valid("PING", word("lead", packetmatrix.HeaderLen), word("cut", cut))...)
 	}
 	// A read buffer is likely to end at a power of two. The packet, or its prefix, ends just there, or a byte to either side.
 	for _, buffer := range []int{4 << 10, 16 << 10, 64 << 10, 1 << 20} {
-		for _, before := range []int{0, 1, 7, 8, 9, headerLen - 1, headerLen, headerLen + 1} {
-			if buffer-before >= headerLen && (buffer < 1<<20 || before%8 == 0) {
+		for _, before := range []int{0, 1, 7, 8, 9, packetmatrix.HeaderLen - 1, packetmatrix.HeaderLen, packetmatrix.HeaderLen + 1} {
+			if buffer-before >= packetmatrix.HeaderLen && (buffer < 1<<20 || before%8 == 0) {
 				add("PING", word("lead", buffer-before))
 			}
 		}
@@ -142,11 +141,11 @@ func lengths(add addPacket) {
 		full := ends[len(ends)-1]
 		sizes := []int{full + 8, full + 1<<16}
 		for _, end := range ends {
-			sizes = append(sizes, max(headerLen, end-1), end, end+1)
+			sizes = append(sizes, max(packetmatrix.HeaderLen, end-1), end, end+1)
 		}
 		for _, size := range slices.Sorted(slices.Values(sizes)) {
 			add(append(slices.Clip(words), word("size", size))...)
-			if size == headerLen || size >= full-1 && size <= full+1 {
+			if size == packetmatrix.HeaderLen || size >= full-1 && size <= full+1 {
 				add(append(slices.Clip(words), fromStranger, word("size", size))...)
 			}
 		}
@@ -245,7 +244,7 @@ func messages(add addPacket) {
 		send := func(from string, channel, message any, content string) {
 			add(typ, from, word("u32", channel), word("u32", message), word("bytes", content), "show=messages")
 		}
-		for _, n := range []int{0, 1, 255, 256, 16<<10 - headerLen - 9, 65535, 65536, 300 << 10, 1<<20 + 1} {
+		for _, n := range []int{0, 1, 255, 256, 16<<10 - packetmatrix.HeaderLen - 9, 65535, 65536, 300 << 10, 1<<20 + 1} {
 			send("", 1, n, fmt.Sprintf("c{m*%d}", n))
 		}
 		for _, n := range []int{0, 2, 256, 65536} {
@@ -264,7 +263,7 @@ func messages(add addPacket) {
 			}
 		}
 		add(valid(typ, "times=300", "show=messages")...)
-		add(valid(typ, word("cut", headerLen+9), "show=messages")...)
+		add(valid(typ, word("cut", packetmatrix.HeaderLen+9), "show=messages")...)
 	}
 }
 

@@ -13,11 +13,8 @@ import (
 // Env is the environment variable that chooses the faults of a process: their numbers, separated by commas.
 const Env = "SLOTNODE_FAULT"
 
-// Choose returns the environment that selects a fault by its number.
-func Choose(number int) []string { return ChooseAll(number) }
-
-// ChooseAll returns the environment that selects several faults at once. No two of them may change the same function.
-func ChooseAll(numbers ...int) []string {
+// Choose returns the environment that selects faults by their numbers. No two of them may change the same function.
+func Choose(numbers ...int) []string {
 	words := make([]string, len(numbers))
 	for i, n := range numbers {
 		words[i] = strconv.Itoa(n)

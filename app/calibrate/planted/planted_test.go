@@ -7,7 +7,7 @@ import (
 
 func choose(t *testing.T, numbers ...int) {
 	t.Cleanup(func() { Chosen, others = 0, nil })
-	Chosen, others = parse(strings.TrimPrefix(ChooseAll(numbers...)[0], Env+"="))
+	Chosen, others = parse(strings.TrimPrefix(Choose(numbers...)[0], Env+"="))
 }
 
 func TestAmong(t *testing.T) {

@@ -46,7 +46,7 @@ func swarmEnv(p *phase) campaign.Env {
 }
 
 func openSwarm(ctx, limited context.Context, p *phase, opts *campaign.Options) (series, error) {
-	env, own := swarmEnv(p), swarm.OpenOptions{Describe: vocabulary.ForSwarm, Seeded: true}
+	env, own := swarmEnv(p), swarm.Options{Describe: vocabulary.ForSwarm, Seeded: true}
 	if p.AllowAdditions {
 		own.AllowedFields = p.Cases.Added.Fields
 	}

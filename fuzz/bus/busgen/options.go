@@ -1,7 +1,6 @@
 package busgen
 
 import (
-	"github.com/slotdiff/slotdiff/fuzz/hazard/avoided"
 	"github.com/slotdiff/slotdiff/fuzz/hazard/quirks"
 	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/peer/guard"
@@ -75,7 +74,7 @@ func (o Options) Compose(met []int, ops []Op) *Episode {
 
 // bans reports whether no input of the episode may break a rule.
 func (o *Options) bans(rule string) bool {
-	if avoided.IsBug(rule) {
+	if bugs.IsSimulated(rule) {
 		return !o.Solo && (o.Reference.Product == "" || bugs.Named(rule).Affects(o.Reference))
 	}
 	return !o.Solo || rule == foreignAddress || o.Detour.Rules[rule] || o.Untainted && o.Detour.Tainting[rule]

@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/hazard/avoided"
+	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/peer/guard"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -157,7 +157,7 @@ func (c *scheduler) circumstances(op *Op) string {
 // hazards returns the rules of an effect that say something about the target, and not only that two sides cannot be compared.
 func (e *effect) hazards(circumstances string) (list []Hazard) {
 	for _, rule := range e.unsafe {
-		onlyIncomparable := rule == oneRead || rule == cutShort || rule == byClock || avoided.IsBug(rule)
+		onlyIncomparable := rule == oneRead || rule == cutShort || rule == byClock || bugs.IsSimulated(rule)
 		if h := (Hazard{rule, circumstances}); !onlyIncomparable && !slices.Contains(list, h) {
 			list = append(list, h)
 		}

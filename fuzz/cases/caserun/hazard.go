@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/hazard/avoided"
 	"github.com/slotdiff/slotdiff/fuzz/hazard/twin"
 	"github.com/slotdiff/slotdiff/harness/answer/mask"
 	"github.com/slotdiff/slotdiff/harness/bugs"
@@ -32,7 +31,7 @@ func Hazard(c *scenario.Case, reference bugs.Detectors) string {
 	if name := reference.Case(c); name != "" {
 		return name
 	}
-	if name := twin.Judge(c); !avoided.IsBug(name) || reference.HoldsSimulated(name) {
+	if name := twin.Judge(c); !bugs.IsSimulated(name) || reference.HoldsSimulated(name) {
 		return name
 	}
 	return ""

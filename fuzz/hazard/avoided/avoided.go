@@ -10,12 +10,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/node/cluster"
 )
-
-// IsBug reports whether a [Watch] can report a bug of this name.
-func IsBug(name string) bool { return bugs.IsSimulated(name) }
 
 // Watch observes one instance of the bundled node's core from its start.
 type Watch struct {
