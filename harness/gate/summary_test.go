@@ -28,6 +28,7 @@ func TestMergeNamesStaleEntries(t *testing.T) {
 		sum.Cases = append(sum.Cases, evidence.CaseEntry{Case: c.Name()})
 	}
 	sum.Cases[7].Causes = []string{"divergence GET: :1, not $-1"}
+	sum.Upgrade() // as the reader of a stored summary does
 	for _, tc := range []struct {
 		cases []evidence.CaseEntry
 		want  string

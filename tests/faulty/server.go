@@ -142,6 +142,12 @@ func (s Server) Serve(conf string) {
 		args = append(args, "--cluster-config-file", "own.state")
 	}
 	go func() { os.Exit(server.Main(context.Background(), args, io.Discard, os.Stderr)) }()
+	for range time.Tick(time.Millisecond) {
+		if c, err := net.Dial("tcp", p.backend); err == nil {
+			c.Close()
+			break
+		}
+	}
 	if p.Kind != "no-bus" { // without a bus, the probe of every run waits for four seconds
 		listen(directive(text, "cluster-port", port+10000), p.relayBus)
 	}
@@ -161,15 +167,9 @@ func directive(conf []byte, name string, fallback int) int {
 	return fallback
 }
 
-// listen waits until the node has a port, and then serves the same port on 127.0.0.1.
+// listen serves a port of the node on 127.0.0.1.
 func listen(port int, relay func(client, node net.Conn)) {
 	backend := fmt.Sprint("127.0.0.2:", port)
-	for range time.Tick(time.Millisecond) {
-		if c, err := net.Dial("tcp", backend); err == nil {
-			c.Close()
-			break
-		}
-	}
 	l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 	check(err)
 	go func() {
