@@ -152,7 +152,7 @@ func TestNothingLeavesLoopback(t *testing.T) {
 		setuptest.Write(t, filepath.Join(short, name+".case"), strings.Replace(text, "for=30s", "for=1s", 1))
 	}
 
-	if out, err := tool(t.Context(), short).CombinedOutput(); err != nil || !bytes.Contains(out, fmt.Appendf(nil, "\n%d pass", len(lures))) {
+	if out, err := tool(t.Context(), short).CombinedOutput(); err != nil || !bytes.Contains(out, fmt.Appendf(nil, ": %d same,", len(lures))) {
 		t.Errorf("isolated: %v\n%s", err, out)
 	}
 

@@ -39,7 +39,8 @@ func TestWhatAShortCampaignLeavesOut(t *testing.T) {
 			e.reference, e.target = &slowToForm{sound}, &slowToForm{sound}
 			lone := e.quietWith("", trace.Setup{Nodes: trace.Shapes[0]})
 			pair := e.quietWith(drive.Promotion, trace.Setup{Nodes: trace.Shapes[1]})
-			probe := func(ctx context.Context, _ string, _ campaign.Options) (*campaign.Summary, error) {
+			probe := func(ctx context.Context, _ string, opts campaign.Options) (*campaign.Summary, error) {
+				e.env.Turn = opts.Turn
 				e.runQuiet(ctx, lone, pair)
 				return nil, campaign.UnsuitedError("only its probe is wanted")
 			}

@@ -39,6 +39,9 @@ func resultText(s *evidence.Summary, list []finding, dir string, opts Options) s
 	for _, f := range fuzzers(s) {
 		lines = append(lines, fmt.Sprintf("  %-9s %s", f.Name, f.Value))
 	}
+	if opts.Verbose {
+		lines = append(lines, faint.Render(fmt.Sprintf("outcomes: steps or inputs %s; final states %s; values in cluster states %s", s.Outcomes.Steps, s.Outcomes.Ends, s.Outcomes.Facts)))
+	}
 	for _, line := range s.Bugs.Joined {
 		lines = append(lines, safetext.EscapeAll(line))
 	}

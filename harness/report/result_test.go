@@ -23,15 +23,21 @@ func endOf(t *testing.T, s *evidence.Summary, opts Options) string {
 	return b.String()
 }
 
-func TestNoReportNamesOutcomes(t *testing.T) {
+func TestOnlyVerboseNamesOutcomes(t *testing.T) {
 	s := sample()
 	for _, r := range outcome.All() {
 		s.Outcomes.Steps.Add(r.Outcome, 1)
 	}
 	jargon := regexp.MustCompile(`\b(rare|sighted|transient|outlier|late|unconfirmed|waived|held-back|reference-lacks|FAIL|UNKNOWN|ORACLE-FAULT|KNOWN)\b`)
-	for name, text := range map[string]string{"the terminal": endOf(t, s, Options{Verbose: true}), "summary.md": string(must(Markdown(s))), "report.html": pageOf(s)} {
+	for name, text := range map[string]string{"the terminal": endOf(t, s, Options{}), "summary.md": string(must(Markdown(s))), "report.html": pageOf(s)} {
 		if found := jargon.FindAllString(text, -1); found != nil {
 			t.Errorf("%s says %q", name, found)
+		}
+	}
+	detailed := endOf(t, s, Options{Verbose: true})
+	for _, r := range outcome.All() {
+		if r.Outcome != outcome.Different {
+			contains(t, detailed, string(r.Outcome))
 		}
 	}
 }

@@ -30,7 +30,7 @@ type Options struct {
 	Width int
 	// Height of the terminal in lines; zero if it is unknown.
 	Height int
-	// Verbose prints a line for every case, and the details of a campaign.
+	// Verbose prints a line for every case, the names of the outcomes, and the details of a campaign.
 	Verbose bool
 	// Env is the environment that selects colors (NO_COLOR, TERM ...). Nil means os.Environ.
 	Env []string

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
 // mayPass tries every policy, so that a new flag which lets an outcome pass needs a row too.
@@ -14,7 +15,11 @@ func mayPass(o outcome.Outcome) bool {
 	flags := reflect.ValueOf(&p).Elem()
 	for set := range 1 << flags.NumField() {
 		for i := range flags.NumField() {
-			flags.Field(i).SetBool(set>>i&1 == 1)
+			if flag, isSet := flags.Field(i), set>>i&1 == 1; flag.Kind() == reflect.Bool {
+				flag.SetBool(isSet)
+			} else {
+				flag.Set(reflect.ValueOf(refkind.OfLive(isSet)))
+			}
 		}
 		if p.Exit(o) == outcome.ExitOK {
 			return true
