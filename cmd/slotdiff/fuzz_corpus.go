@@ -53,7 +53,7 @@ func fuzzCorpusCommand() *cobra.Command {
 			},
 		},
 		&cobra.Command{
-			Use: "minimize FOLDER", Aliases: []string{"minimise"}, Short: "Delete the generated entries that add no coverage",
+			Use: "minimize FOLDER", Short: "Delete the generated entries that add no coverage",
 			Long:    "Deletes the entries that a fuzzer has saved and that add no coverage. A case that you have written,\nrenamed or linked is kept, and so is one whose steps or comments you have changed.",
 			Example: "slotdiff fuzz corpus minimize artifacts/corpus", Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {

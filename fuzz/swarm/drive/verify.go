@@ -42,7 +42,7 @@ func (r *run) verify() error {
 			return err
 		}
 	}
-	return nil
+	return nil //nolint:nilerr // a violation is recorded, not returned
 }
 
 // awaitElections waits out any failover that the last steps may have caused. A replica that has lost an election tries again after four node
