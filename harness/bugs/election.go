@@ -50,25 +50,45 @@ var (
 	ownMaster = lazyre.New(`(?m) myself,slave\S* (\S+)`)
 	// givesOffset matches a scripted master's answer to PSYNC.
 	givesOffset = inOrder(`answer .*\+(FULLRESYNC|CONTINUE)`)
+	// startsStream matches a command after which a master counts an offset.
+	startsStream = lazyre.New(`^(PSYNC|SYNC|CLUSTER MIGRATION IMPORT)\b`)
+	// takesOver matches a step by which a puppet or a node may replace a master.
+	takesOver = lazyre.New(`^(SET .*\bROLE=MASTER|CLUSTER FAILOVER)\b`)
 )
 
 // changesMaster reports whether CLUSTER REPLICATE gives a replica another master. The master in a nodes.conf is a puppet, so it counts only
-// if it sends data.
+// if it sends data. A master that has been replaced counts if it had a stream, and so an offset.
 func changesMaster(steps []*scenario.Step) bool {
 	masters := map[string]string{}
+	hasStream := map[string]bool{}
 	for _, st := range steps {
-		if m := ownMaster.FindStringSubmatch(strings.Join(st.Input, "\n")); m != nil && st.Actor == "node" && givesOffset(steps) {
-			masters[strings.Fields(wordsOf(st))[0]] = strings.ToUpper(m[1])
+		node, _, _ := strings.Cut(strings.ToUpper(st.Actor), "/")
+		words := strings.ToUpper(strings.TrimPrefix(wordsOf(st), "send "))
+		if m := ownMaster.FindStringSubmatch(strings.Join(st.Input, "\n")); m != nil && node == "NODE" && givesOffset(steps) {
+			masters[strings.Fields(words)[0]] = strings.ToUpper(m[1])
 		}
-		master, replicates := strings.CutPrefix(strings.ToUpper(strings.TrimPrefix(wordsOf(st), "send ")), "CLUSTER REPLICATE ")
-		if !replicates || len(st.Expect) > 0 && strings.HasPrefix(st.Expect[0], "-") {
+		if len(st.Expect) > 0 && strings.HasPrefix(st.Expect[0], "-") {
 			continue
 		}
-		node, _, _ := strings.Cut(st.Actor, "/")
+		if startsStream.MatchString(words) {
+			hasStream[node] = true
+		}
+		if takesOver.MatchString(words) {
+			for replaced := range hasStream {
+				if replaced != node && masters[replaced] == "" {
+					masters[replaced] = "$" + node + ".ID"
+				}
+			}
+		}
+		master, replicates := strings.CutPrefix(words, "CLUSTER REPLICATE ")
+		if !replicates {
+			continue
+		}
 		if former := masters[node]; former != "" && former != master {
 			return true
 		}
 		masters[node] = master
+		hasStream[strings.TrimSuffix(strings.TrimPrefix(master, "$"), ".ID")] = true
 	}
 	return false
 }

@@ -87,6 +87,23 @@ func TestFixesOfTheNodeAreHeldBack(t *testing.T) {
 	}
 }
 
+// A master that has been replaced is a replica with its own former offset. Without a stream that offset is 0, on Redis too.
+func TestReplacedMasterThatChangesItsShardIsHeldBack(t *testing.T) {
+	const offset = "offset-of-another-shard"
+	for _, tc := range []struct{ steps, want string }{
+		{"a CLUSTER MIGRATION IMPORT 0 100; q set role=master; a CLUSTER REPLICATE $p.id", offset},
+		{"b CLUSTER REPLICATE $a.id; b CLUSTER FAILOVER; a CLUSTER REPLICATE $p.id", offset},
+		{"q set role=master; a CLUSTER REPLICATE $p.id", ""},
+		{"a CLUSTER MIGRATION IMPORT 0 100; a CLUSTER REPLICATE $p.id", ""},
+		{"a CLUSTER MIGRATION IMPORT 0 100; q set role=master; a CLUSTER REPLICATE $q.id", ""},
+	} {
+		text := strings.ReplaceAll("node a; node b; puppet p; puppet q; "+tc.steps+"; ", "; ", "\n----\nok\n\n")
+		if got := Hazard(casetest.Parse(t, "replaced.case", text), bugs.Detect(oracle.RecordedRelease())); got != tc.want {
+			t.Errorf("%s is held back as %q", tc.steps, got)
+		}
+	}
+}
+
 // The request of a node in handshake does not raise the current epoch, so the winner would vote in the epoch that it has won.
 func TestLaterRequestInAHandshakeIsHeldBack(t *testing.T) {
 	text := string(scenario.Format(caseOfBug(t, bugs.WinnerVotesAgain, "AUTH_REQUEST currentEpoch=4", "AUTH_REQUEST currentEpoch=5")))
