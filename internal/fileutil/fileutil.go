@@ -1,5 +1,6 @@
 // Package fileutil hashes files, finds the user's cache and state directories, recognizes a checkout of slotdiff, and writes files and links without
-// harm to what slotdiff has not made. Use [Rewrite] for a file that the user has named, and [Replace] for one of slotdiff's own.
+// harm to what slotdiff has not made. Use [Rewrite] for a file that the user has named, and [Replace] for one of slotdiff's own. Hold a [Lock]
+// while you change a file that other processes change too.
 package fileutil
 
 import (

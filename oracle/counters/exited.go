@@ -10,7 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"syscall"
+
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // Exited is the folder of a store in which each process writes its .gcda files, below its id. gcov's runtime rewrites a file in place, so a
@@ -27,22 +28,20 @@ func (s *Store) Collect() {
 
 // collect moves the counts of some processes to the store's own files. Its lock also holds against other runs.
 func (s *Store) collect(chosen func(pid int) bool) error {
-	dir, err := os.Open(filepath.Join(s.dir, Exited))
+	dir := filepath.Join(s.dir, Exited)
+	unlock, err := fileutil.Lock(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	defer dir.Close()
-	if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX); err != nil {
-		return err
-	}
-	ids, err := dir.Readdirnames(0)
-	for _, id := range ids {
-		if pid, _ := strconv.Atoi(id); !chosen(pid) {
+	defer unlock()
+	processes, err := os.ReadDir(dir)
+	for _, p := range processes {
+		if pid, _ := strconv.Atoi(p.Name()); !chosen(pid) {
 			continue
 		}
-		from := filepath.Join(dir.Name(), id)
+		from := filepath.Join(dir, p.Name())
 		err = errors.Join(err, fs.WalkDir(os.DirFS(from), ".", func(name string, e fs.DirEntry, err error) error {
 			if err != nil || e.IsDir() {
 				return err
