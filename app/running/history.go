@@ -87,8 +87,8 @@ func (r *opened) recordProgress(sum *evidence.Summary) {
 	if r.partial {
 		sum.Unselected = selection.Unselected(sum, past.Cases()...)
 	}
-	past.Add(slices.DeleteFunc(slices.Clone(sum.Cases), func(c evidence.CaseEntry) bool { return !selection.IsSelectable(c.Case) }))
-	if err := past.Write(r.historyFile); err != nil {
+	selectable := slices.DeleteFunc(slices.Clone(sum.Cases), func(c evidence.CaseEntry) bool { return !selection.IsSelectable(c.Case) })
+	if err := history.Append(r.historyFile, selectable); err != nil {
 		r.Output.Warn(fmt.Sprintf("the results cannot be kept for the next run: %v", err))
 	}
 }

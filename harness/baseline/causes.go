@@ -1,7 +1,6 @@
 package baseline
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"strings"
@@ -50,7 +49,6 @@ type Differences struct {
 	Omits   []Omit
 	Holds   []Hold
 
-	digest [sha256.Size]byte   // of the text
 	blocks map[string]*Listing // by id, also those that no entry refers to
 }
 

@@ -92,6 +92,8 @@ func (l Listed) String() string {
 	return "  " + strings.Join(words, " ")
 }
 
+func (l Listed) equal(other Listed) bool { return l.String() == other.String() }
+
 func (s Step) String() string {
 	if s.Value == "" {
 		return s.ID

@@ -2,7 +2,6 @@ package baseline
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"path"
@@ -34,7 +33,7 @@ func Read(file string, text []byte) (*Differences, error) {
 	if len(text) > MaxSize {
 		return nil, fmt.Errorf("%s: the file is larger than the limit of %d MiB", file, MaxSize>>20)
 	}
-	d := &reader{Differences: &Differences{File: file, digest: sha256.Sum256(text), blocks: map[string]*Listing{}}, lines: map[string]int{}}
+	d := &reader{Differences: &Differences{File: file, blocks: map[string]*Listing{}}, lines: map[string]int{}}
 	var errs []error
 	n := 0
 	for line := range strings.Lines(string(text)) {

@@ -124,8 +124,8 @@ cases ID
   in a/lcs ID
 `
 	wantText(t, file, want)
-	if _, _, err := s.Prune(d, false); err == nil || !strings.Contains(err.Error(), "has changed during the run") {
-		t.Errorf("pruning by the lines of an older text: %v", err)
+	if removed, narrowed, err := s.Prune(d, false); removed != 0 || narrowed != 0 || err != nil {
+		t.Errorf("pruning by an older text: %d removed, %d narrowed, %v", removed, narrowed, err)
 	}
 	wantText(t, file, want)
 }

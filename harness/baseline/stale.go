@@ -1,6 +1,7 @@
 package baseline
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -141,16 +142,34 @@ func (f fix) String() string {
 }
 
 // Prune removes from a list's file what [Set.Unneeded] calls fixed, and the listings of entries that the user has deleted. It returns how
-// many entries it has removed, and how many it has narrowed. Comments stay.
+// many entries it has removed, and how many it has narrowed. Comments stay, and so does whatever was added to the file since d was read.
 func (s *Set) Prune(d *Differences, fullRun bool) (removed, narrowed int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	changes := map[int]string{} // by line; "" deletes it
-	needed := map[*Listing]bool{}
-	for i := range d.Entries {
-		needed[d.Entries[i].Listing] = true
+	changes, _, _ := s.pruning(d, d, fullRun)
+	if len(changes) == 0 {
+		return 0, 0, nil
 	}
-	for _, f := range s.fixes(d, fullRun) {
+	err = edit(d.File, "", func(now *Differences, t *layout) {
+		changes, removed, narrowed = s.pruning(d, now, fullRun)
+		t.apply(changes)
+	})
+	return removed, narrowed, err
+}
+
+// pruning returns the changes that take what the run did not need of d out of now, which is a later text of the same file. They are by line, and ""
+// deletes a line.
+func (s *Set) pruning(d, now *Differences, fullRun bool) (changes map[int]string, removed, narrowed int) {
+	changes = map[int]string{}
+	needed := map[*Listing]bool{}
+	for i := range now.Entries {
+		needed[now.Entries[i].Listing] = true
+	}
+	for _, old := range s.fixes(d, fullRun) {
+		f := old.movedTo(now.successor(d, old.entry))
+		if !f.whole && len(f.left) == 0 {
+			continue
+		}
 		for l, left := range f.left {
 			changes[l.Line] = ""
 			if left != nil {
@@ -162,12 +181,12 @@ func (s *Set) Prune(d *Differences, fullRun bool) (removed, narrowed int, err er
 			removed++
 			continue
 		}
-		if e := s.withoutFixedMembers(d, *f.entry, s.members[f.entry], fullRun); e.Cause != f.entry.Cause {
+		if e := s.withoutFixedMembers(d, *f.entry, s.members[old.entry], fullRun); e.Cause != f.entry.Cause {
 			changes[e.Line] = e.String()
 		}
 		narrowed++
 	}
-	for _, block := range d.blocks {
+	for _, block := range now.blocks {
 		if !needed[block] && block.line != 0 {
 			changes[block.line] = ""
 			for _, l := range block.Cases {
@@ -175,19 +194,60 @@ func (s *Set) Prune(d *Differences, fullRun bool) (removed, narrowed int, err er
 			}
 		}
 	}
-	if len(changes) == 0 {
-		return 0, 0, nil
+	return changes, removed, narrowed
+}
+
+// successor returns the entry of d that stands for e, which is in an earlier text of the same file. It is nil if e is gone.
+func (d *Differences) successor(earlier *Differences, e *Difference) *Difference {
+	before, now := earlier.entriesLike(e), d.entriesLike(e)
+	if at := slices.Index(before, e); at < len(now) {
+		return now[at]
 	}
-	var changed bool
-	err = edit(d.File, "", func(now *Differences, t *layout) {
-		if changed = now.digest != d.digest; !changed {
-			t.apply(changes)
+	return nil
+}
+
+// entriesLike returns the entries that a review or a pruning could have made of e.
+func (d *Differences) entriesLike(e *Difference) (like []*Difference) {
+	name := func(e *Difference) string {
+		if e.Listing == nil {
+			return e.limitsAndCause()
 		}
-	})
-	if err == nil && changed {
-		err = fmt.Errorf("%s has changed during the run, so nothing was removed", d.File)
+		return cmp.Or(e.Listing.ID, listedBelow+" "+e.limitsAndCause()) // pruning narrows the cause only if there is an id
 	}
-	return removed, narrowed, err
+	want := name(e)
+	for i := range d.Entries {
+		if name(&d.Entries[i]) == want {
+			like = append(like, &d.Entries[i])
+		}
+	}
+	return like
+}
+
+// movedTo returns the part of a fix that holds for the successor of its entry, which may be nil. A listed case that has changed stays.
+func (f fix) movedTo(e *Difference) fix {
+	if e == nil {
+		return fix{}
+	}
+	if f.left == nil {
+		return fix{entry: e, whole: f.whole}
+	}
+	byText := map[string][]Step{}
+	for l, left := range f.left {
+		byText[l.String()] = left
+	}
+	moved, gone := fix{entry: e, left: map[*Listed][]Step{}}, 0
+	for i := range e.Listing.Cases {
+		l := &e.Listing.Cases[i]
+		left, isFixed := byText[l.String()]
+		if isFixed {
+			moved.left[l] = left
+		}
+		if isFixed && left == nil {
+			gone++
+		}
+	}
+	moved.whole = gone == len(e.Listing.Cases)
+	return moved
 }
 
 // withoutFixedMembers leaves only the used members in the group of an entry, if the run has covered all its cases.

@@ -19,8 +19,14 @@ func Update(file, head string, entries []Difference, now time.Time) error {
 	return edit(file, head, func(d *Differences, t *layout) { d.append(t, entries, now) })
 }
 
-// edit changes the lines of a file, which is created with head if it does not exist.
+// edit changes the lines of a file, which is created with head if it does not exist. Other processes may edit the file too, so change gets the
+// entries that it has now.
 func edit(file, head string, change func(*Differences, *layout)) error {
+	unlock, err := fileutil.LockFile(file)
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	saved, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		saved = []byte(head)
@@ -64,6 +70,7 @@ func (d *Differences) unwritten(t *layout, entries []Difference, now time.Time) 
 		})
 		switch {
 		case e.Offered && offered(t.lines, e):
+		case slices.ContainsFunc(d.Entries, e.repeats): // another run has added it
 		case i < 0:
 			out = append(out, e)
 		default:
@@ -73,6 +80,20 @@ func (d *Differences) unwritten(t *layout, entries []Difference, now time.Time) 
 		}
 	}
 	return out
+}
+
+// repeats reports whether a new entry accepts exactly what an old one does.
+func (e Difference) repeats(old Difference) bool {
+	if e.limitsAndCause() != old.limitsAndCause() || (e.Listing == nil) != (old.Listing == nil) {
+		return false
+	}
+	return e.Listing == nil || slices.EqualFunc(e.Listing.Cases, old.Listing.Cases, Listed.equal)
+}
+
+// limitsAndCause is the entry's line without its listing, and without what a review changes.
+func (e Difference) limitsAndCause() string {
+	e.Reviewed, e.Reason, e.Listing = false, "", nil
+	return e.String()
 }
 
 // offered reports whether the lines have the entry, with any reason, even as a comment.

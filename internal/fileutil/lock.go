@@ -1,8 +1,10 @@
 package fileutil
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"syscall"
 )
 
@@ -30,4 +32,13 @@ func Lock(dir string) (unlock func(), err error) {
 		return nil, &fs.PathError{Op: "lock", Path: dir, Err: err}
 	}
 	return func() { f.Close() }, nil
+}
+
+// LockFile is [Lock] for the directory in which [Rewrite] replaces a file, so every link to the file leads to the same lock. The file need not exist.
+func LockFile(file string) (unlock func(), err error) {
+	if file, err = follow(file); err != nil {
+		return nil, err
+	}
+	dir, _ := filepath.Split(file)
+	return Lock(cmp.Or(dir, "."))
 }

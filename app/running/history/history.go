@@ -58,8 +58,15 @@ func Read(file string) (*History, error) {
 	return h, nil
 }
 
-// Write replaces a file atomically.
-func (h *History) Write(file string) error {
+// Append adds results to the history in a file, to which other runs may have added since it was read. A file that cannot be read starts over.
+func Append(file string, cases []evidence.CaseEntry) error {
+	unlock, err := fileutil.Lock(filepath.Dir(file))
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	h, _ := Read(file) // it is empty along with an error
+	h.Add(cases)
 	text, err := json.Marshal(h)
 	if err != nil {
 		return err

@@ -3,7 +3,9 @@ package history
 import (
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -67,5 +69,22 @@ func TestOtherCountingIsNoLoss(t *testing.T) {
 	now := []evidence.CaseEntry{{Case: "a", Mode: "strict", Answers: outcome.Answers{"GET": {Same: 2}}}}
 	if p := h.Compare(now, false); err != nil || p.Cases != 1 || p.SameBefore != 2 {
 		t.Errorf("got %+v, %v", p, err)
+	}
+}
+
+func TestRunsSideBySideLoseNoResult(t *testing.T) {
+	const runs = 16
+	file := File(t.TempDir(), "target")
+	var all sync.WaitGroup
+	for i := range runs {
+		all.Go(func() {
+			if err := Append(file, []evidence.CaseEntry{{Case: strconv.Itoa(i)}}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	all.Wait()
+	if h, err := Read(file); err != nil || len(h.Cases()) != runs {
+		t.Errorf("the history has %v, want %d cases; %v", h.Cases(), runs, err)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"sync"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/corpus"
@@ -119,5 +121,22 @@ func TestMinimizeKeepsTheUsersCases(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(dir, redundant.Name+".case")); err == nil {
 		t.Error("the redundant entry is left")
+	}
+}
+
+func TestCampaignsSideBySideLoseNoInheritedFailure(t *testing.T) {
+	const campaigns = 16
+	dir := filepath.Join(t.TempDir(), "corpus")
+	var all sync.WaitGroup
+	for i := range campaigns {
+		all.Go(func() {
+			if err := corpus.AddInherited(dir, map[string]bool{strconv.Itoa(i): true}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	all.Wait()
+	if got, err := corpus.ReadInherited(dir); err != nil || len(got) != campaigns {
+		t.Errorf("the corpus has %v, want %d records; %v", got, campaigns, err)
 	}
 }

@@ -33,8 +33,19 @@ func ReadInherited(dir string) (map[string]bool, error) {
 
 // AddInherited adds records of inherited failures to a corpus, and replaces those with the same digest.
 func AddInherited(dir string, more map[string]bool) error {
+	if len(more) == 0 {
+		return nil
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return fmt.Errorf("corpus: %w", err)
+	}
+	unlock, err := fileutil.Lock(dir)
+	if err != nil {
+		return fmt.Errorf("corpus: %w", err)
+	}
+	defer unlock()
 	all, err := ReadInherited(dir)
-	if err != nil || len(more) == 0 {
+	if err != nil {
 		return err
 	}
 	maps.Copy(all, more)
