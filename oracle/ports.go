@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
@@ -95,11 +96,11 @@ const (
 
 // acquire waits if every pair is in use or quarantined. That lasts only briefly, and must not fail a case.
 func (a *allocator) acquire() (*Port, error) {
-	for late := time.Now().Add(acquireTimeout); ; time.Sleep(pollInterval) {
+	for late := clock.In(acquireTimeout); ; time.Sleep(pollInterval) {
 		switch p, err := a.tryAcquire(); {
 		case p != nil || err != nil:
 			return p, err
-		case time.Now().After(late):
+		case late.Passed():
 			return nil, resources.Note(&resources.Shortage{
 				Of: "ports", Remedy: "free some",
 				Err: fmt.Errorf("no free pair of client and bus ports between %d and %d after waiting %v", PortMin, PortMax, acquireTimeout),

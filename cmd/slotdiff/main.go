@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/app/replay"
 	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/cmd/slotdiff/internal/asnode"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/ownbug"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/safetext"
@@ -86,6 +87,7 @@ func execute(ctx context.Context) error {
 	defer ownbug.Recover()
 	ctx, stop := resources.Watch(ctx)
 	defer stop()
+	defer clock.WatchStandstills()()
 	err := resources.Note(root().ExecuteContext(ctx))
 	if short := resources.Short(ctx); short != nil {
 		return short

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/peer/guard"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -112,7 +113,7 @@ func (c *conn) await(n int, untilClosed bool, within time.Duration, quit <-chan 
 	if !untilClosed && c.got >= n {
 		return nil
 	}
-	until := time.Now().Add(within)
+	until := clock.In(within)
 	_ = c.nc.SetReadDeadline(time.Now().Add(min(within, quitPoll)))
 	for untilClosed || c.got < n {
 		if c.closed {
@@ -129,7 +130,7 @@ func (c *conn) await(n int, untilClosed bool, within time.Duration, quit <-chan 
 			continue
 		}
 		if os.IsTimeout(err) {
-			if left := time.Until(until); left > 0 && !isClosed(quit) {
+			if left := until.Left(); left > 0 && !isClosed(quit) {
 				_ = c.nc.SetReadDeadline(time.Now().Add(min(left, quitPoll)))
 				continue
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -63,7 +64,7 @@ func (p *peers) accept(a int, l net.Listener) {
 		if err != nil {
 			return
 		}
-		nc = p.nodes[0].gaps.tls.Server(nc)
+		nc = p.nodes[0].gaps.tls.Server(clock.Conn(nc))
 		p.wg.Go(func() {
 			_ = nc.SetReadDeadline(time.Now().Add(replyTimeout))
 			c := &conn{nc: nc, in: true}

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -227,14 +228,14 @@ func (s *side) awaitReady(ctx context.Context) error {
 	}
 	look := time.NewTicker(busgen.MinNodeAge / 100)
 	defer look.Stop()
-	for deadline := time.Now().Add(replyTimeout); ; {
+	for deadline := clock.In(replyTimeout); ; {
 		r, err := s.pipeline([]string{"CLUSTER", "INFO"})
 		switch {
 		case err != nil:
 			return err
 		case strings.Contains(string(r[0].Str), "cluster_size:1\r"):
 			return nil
-		case time.Now().After(deadline):
+		case deadline.Passed():
 			return fmt.Errorf("%s: CLUSTER INFO does not show cluster_size:1 within %v after a new node got a slot; fuzz garbage does not need that",
 				s.name, replyTimeout)
 		}
@@ -355,8 +356,8 @@ var errNoDial = errors.New("the node does not dial")
 
 // awaitDial waits for the nth link that the node dials to an actor, and makes it the actor's in link.
 func (s *side) awaitDial(a, n int, within time.Duration) error {
-	timeout := time.NewTimer(within)
-	defer timeout.Stop()
+	timeout, stop := clock.Timeout(within)
+	defer stop()
 	for {
 		s.mu.Lock()
 		c, have, came := s.newest[a], s.inbound[a], s.newLink
@@ -372,7 +373,7 @@ func (s *side) awaitDial(a, n int, within time.Duration) error {
 		}
 		select {
 		case <-came:
-		case <-timeout.C:
+		case <-timeout:
 			return errNoDial
 		case <-s.quit:
 			return errNoDial
@@ -465,14 +466,14 @@ func (s *side) received() (uint64, error) {
 // awaitReceived polls until the node has counted n packets since the handshakes. Only the actors send it packets, and it serves no client
 // between counting a packet and handling it.
 func (s *side) awaitReceived(n uint64, within time.Duration) error {
-	for deadline := time.Now().Add(within); ; {
+	for deadline := clock.In(within); ; {
 		have, err := s.received()
 		switch {
 		case err != nil:
 			return err
 		case have >= s.counted+n:
 			return nil
-		case time.Now().After(deadline) || isClosed(s.quit):
+		case deadline.Passed() || isClosed(s.quit):
 			return fmt.Errorf("%d packets of %d received", have-s.counted, n)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/peer/guard"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -313,10 +314,12 @@ func (ln *solo) closeGracefully(l busgen.Link, limit time.Duration) bool {
 	defer ln.s.closeLink(l)
 	ln.s.flush()
 	ln.s.closeWrite(l)
+	timeout, stop := clock.Timeout(limit)
+	defer stop()
 	select {
 	case <-ln.ended[l.Index()]:
 		return true
-	case <-time.After(limit):
+	case <-timeout:
 		return false
 	}
 }

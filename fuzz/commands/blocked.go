@@ -4,9 +4,9 @@ import (
 	"context"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -69,7 +69,7 @@ func (p *session) settle() (blocked [2]bool, errs [2]error) {
 
 func (s *side) settle() (blocked bool, err error) {
 	c := s.conns[cmdgen.ConnBlock]
-	for deadline := time.Now().Add(replyTimeout); !c.Waiting() && !c.Closed(); {
+	for deadline := clock.In(replyTimeout); !c.Waiting() && !c.Closed(); {
 		v, err := s.admin.Do("INFO", "clients")
 		if err != nil {
 			return false, err
@@ -78,7 +78,7 @@ func (s *side) settle() (blocked bool, err error) {
 			blocked = !c.Waiting()
 			break
 		}
-		if time.Now().After(deadline) {
+		if deadline.Passed() {
 			return false, os.ErrDeadlineExceeded
 		}
 	}

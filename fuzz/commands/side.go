@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/topology"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/peer/puppet"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -72,11 +73,11 @@ type boundConn struct {
 }
 
 func (c *boundConn) Read(b []byte) (int, error) {
-	start := time.Now()
+	start := clock.Start()
 	c.reads.Add(1)
 	n, err := c.Conn.Read(b)
 	c.reads.Add(1)
-	if err != nil && c.ctx.Err() != nil && time.Since(start) >= stallTime {
+	if err != nil && c.ctx.Err() != nil && start.Elapsed() >= stallTime {
 		c.side.stalled.Store(true)
 	}
 	return n, err
@@ -212,7 +213,7 @@ func isUnknown(v resp.Value) bool {
 
 // await repeats a query until ok accepts the reply. what names the expected state.
 func (s *side) await(ctx context.Context, what string, ok func(resp.Value) bool, args ...string) error {
-	for deadline := time.Now().Add(setUpTimeout); ; {
+	for deadline := clock.In(setUpTimeout); ; {
 		v, err := s.admin.Do(args...)
 		switch {
 		case err != nil:
@@ -221,7 +222,7 @@ func (s *side) await(ctx context.Context, what string, ok func(resp.Value) bool,
 			return nil
 		case isUnknown(v):
 			return s.refusal(args, v)
-		case time.Now().After(deadline):
+		case deadline.Passed():
 			return fmt.Errorf("%s: waited %v for %s; the last reply was %+.300q", s.name, setUpTimeout, what, v.Str)
 		}
 		select {

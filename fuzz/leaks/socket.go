@@ -17,6 +17,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/node/server"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -37,7 +39,7 @@ type socket struct {
 
 // link is a connection on the bus. reading ends when the node has closed it.
 type link struct {
-	*net.TCPConn
+	net.Conn
 	reading sync.WaitGroup
 }
 
@@ -80,8 +82,8 @@ func (e *Engine) overSocket(ctx context.Context, seed uint64) (_ []sample, err e
 		}
 		s.closeLinks()
 	}()
-	for end := time.Now().Add(replyTimeout); s.client == nil; { // until the node listens
-		if s.client, err = client.Dial(ctx, local(s.port.Client()), replyTimeout); err != nil && (ctx.Err() != nil || time.Now().After(end)) {
+	for end := clock.In(replyTimeout); s.client == nil; { // until the node listens
+		if s.client, err = client.Dial(ctx, local(s.port.Client()), replyTimeout); err != nil && (ctx.Err() != nil || end.Passed()) {
 			return nil, err
 		}
 	}
@@ -113,12 +115,16 @@ func (s *socket) Reset(met []int, b *busgen.Bindings) error {
 
 // answer completes the node's handshake with an actor. It drops the links that the node has dialed before its reset.
 func (s *socket) answer(a int, b *busgen.Bindings) error {
-	_ = s.actors[a].SetDeadline(time.Now().Add(replyTimeout)) // here and below, it fails only on a closed socket
+	end := clock.In(replyTimeout)
 	for first := make(bus.View, bus.HeaderLen); s.ctx.Err() == nil; {
-		c, err := s.actors[a].AcceptTCP()
-		if err != nil {
+		_ = s.actors[a].SetDeadline(end.Time()) // here and below, it fails only on a closed socket
+		c, err := s.actors[a].Accept()
+		if os.IsTimeout(err) && !end.Passed() {
+			continue
+		} else if err != nil {
 			return err
 		}
+		c = clock.Conn(c)
 		_ = c.SetDeadline(time.Now().Add(replyTimeout))
 		if _, err := io.ReadFull(c, first); err == nil && first.Sender() == b.ID {
 			pong, _ := busgen.Handshake(a)
@@ -142,7 +148,7 @@ func (s *socket) Perform(st *busgen.Step) error {
 		s.close(st.Link)
 	case st.Do == busgen.DoDial:
 		s.close(st.Link)
-		c, err := net.DialTCP("tcp4", nil, net.TCPAddrFromAddrPort(local(s.port.Bus())))
+		c, err := transport.DialTCP(s.ctx, local(s.port.Bus()), replyTimeout)
 		if err != nil {
 			return err
 		}
@@ -157,8 +163,8 @@ func (s *socket) Perform(st *busgen.Step) error {
 	return nil
 }
 
-func (s *socket) open(name busgen.Link, c *net.TCPConn) *link {
-	l := &link{TCPConn: c}
+func (s *socket) open(name busgen.Link, c net.Conn) *link {
+	l := &link{Conn: c}
 	l.reading.Go(func() { _, _ = io.Copy(io.Discard, c) })
 	s.links[name.Index()] = l
 	return l
@@ -168,7 +174,7 @@ func (s *socket) open(name busgen.Link, c *net.TCPConn) *link {
 func (s *socket) close(name busgen.Link) {
 	if l := s.links[name.Index()]; l != nil {
 		_ = l.SetDeadline(time.Now().Add(replyTimeout))
-		_ = l.CloseWrite() // the node may have closed it already
+		_ = l.Conn.(interface{ CloseWrite() error }).CloseWrite() // the node may have closed it already
 		l.reading.Wait()
 		l.Close()
 		s.links[name.Index()] = nil

@@ -113,10 +113,12 @@ func (n *Node) noteExit(p *process) {
 		n.stopListening()
 	}
 	n.killChildren()
+	timeout, stop := clock.Timeout(busyFactor * w.config.TurnLimit)
+	defer stop()
 	select {
 	case <-n.ended:
 	case <-w.ctx.Done():
-	case <-time.After(busyFactor * w.config.TurnLimit): // a wrapper outlives its server
+	case <-timeout: // a wrapper outlives its server
 		w.fail(ErrStalled)
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle/process"
@@ -101,6 +102,7 @@ type session struct {
 
 // open reads the baselines and opens both sides, until the end of t.
 func open(t *testing.T, o Options) (*gate.Suite, error) {
+	t.Cleanup(clock.WatchStandstills())
 	if o.Target == "" {
 		return nil, errors.New("Options.Target is empty: name the server under test, such as cmd:./my-server")
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
@@ -51,7 +52,7 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *verb.Reading) 
 	facts := &state.Comparison{Redials: r.traits.Redials(), Timed: r.traits.TimedCounters()}
 	r.facts = nil
 	defer func() { r.res.Facts.Merge(facts.Tally()) }()
-	begun := time.Now()
+	begun := clock.Start()
 	var wait settling
 	for interval := firstPoll; ; interval = min(2*interval, slowestPoll) {
 		step, seen := r.lockstep(ctx, phase, op)
@@ -69,11 +70,11 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *verb.Reading) 
 		if step.Oracle != nil {
 			step.Oracle.Lines = step.Want
 		}
-		limit := wait.limit(ctx, time.Since(begun), facts.TargetTransfers())
+		limit := wait.limit(ctx, begun.Elapsed(), facts.TargetTransfers())
 		if r.cfg.Oracle == r.cfg.Reused && step.Oracle != nil || r.cfg.Proven.differsEverywhere(step) {
 			limit /= 10
 		}
-		if agreed || time.Since(begun) > limit {
+		if agreed || begun.Elapsed() > limit {
 			return step, seen
 		}
 		select {

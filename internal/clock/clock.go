@@ -1,5 +1,12 @@
 // Package clock is the time of the servers that a context belongs to, and the goroutines that wait for them. That is real time, unless they run
 // in virtual time, where the goroutines take turns with the servers.
+//
+// A limit on a server must leave out the time in which slotdiff itself stands still. Use [In], [Start], [Timeout], [WithTimeout] and [Conn] for it, and
+// package time for slotdiff's own budgets:
+//
+//	for end := clock.In(limit); !end.Passed(); {
+//		...
+//	}
 package clock
 
 import (

@@ -4,20 +4,21 @@ import (
 	"context"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/runenv"
 )
 
-// Deadline is the end of a wait. In a context from [Watch], a deadline moves later by the time that is lost to the machine's load. For example, while
+// Deadline is a [clock.Deadline] that, in a context from [Watch], also moves later by the time that is lost to the machine's load. For example, while
 // three threads are ready for each processor, a wait lasts three times as long. The zero value has already passed.
 type Deadline struct {
-	end   time.Time
+	end   clock.Deadline
 	meter runenv.LoadMeter // nil if the deadline does not move
 	lost  time.Duration    // the time that the meter had counted as lost when the wait began
 }
 
 // After returns the deadline that is d from now on an idle machine. Unlike [Limit], it does not stretch d by the run's slowdown factor.
 func After(ctx context.Context, d time.Duration) Deadline {
-	out := Deadline{end: time.Now().Add(d), meter: runenv.Of(ctx).Load}
+	out := Deadline{end: clock.In(d), meter: runenv.Of(ctx).Load}
 	if out.meter != nil {
 		out.lost = out.meter.Lost()
 	}
@@ -26,7 +27,7 @@ func After(ctx context.Context, d time.Duration) Deadline {
 
 // Left returns the time that is left. That is a lower bound, because the deadline may still move. It is not positive once the deadline has passed.
 func (d Deadline) Left() time.Duration {
-	left := time.Until(d.end)
+	left := d.end.Left()
 	if d.meter != nil {
 		left += d.meter.Lost() - d.lost
 	}

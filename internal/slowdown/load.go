@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/runenv"
 )
@@ -38,27 +39,27 @@ func Watch(ctx context.Context) (_ context.Context, stop func()) {
 func WatchLoad(ctx context.Context, load func() float64) (_ context.Context, stop func()) {
 	m, done := new(meter), make(chan struct{})
 	go func() {
-		for last := time.Now(); ; {
+		for last := clock.Start(); ; {
 			select {
 			case <-done:
 				return
 			case <-time.After(sampleEvery):
 			}
-			now := time.Now()
-			m.lost.Add(int64(lostIn(now.Sub(last), load())))
-			last = now
+			elapsed := last.Elapsed()
+			last = clock.Start()
+			m.lost.Add(int64(lostIn(elapsed, load())))
 		}
 	}()
 	return runenv.With(ctx, func(env *runenv.Env) { env.Load = m }), sync.OnceFunc(func() { close(done) })
 }
 
-// Unwatched returns a context in which no [Deadline] moves.
+// Unwatched returns a context in which no [Deadline] moves with the load.
 func Unwatched(ctx context.Context) context.Context {
 	return runenv.With(ctx, func(env *runenv.Env) { env.Load = nil })
 }
 
 // lostIn returns how much of elapsed, the time since the last sample, was lost to the load. A late sample counts as load too, because it shows what
-// the count of ready threads does not: a container that has used up its quota, or a virtual machine that was paused.
+// the count of ready threads does not: a container that has used up its quota.
 func lostIn(elapsed time.Duration, load float64) time.Duration {
 	return elapsed - time.Duration(float64(elapsed)/min(max(1, load, float64(elapsed)/float64(sampleEvery)), maxLoad))
 }

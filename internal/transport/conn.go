@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
 // ErrHandshake marks a peer that does not speak TLS, or whose certificate is missing or not trusted. A peer that ends the handshake itself
@@ -48,7 +50,7 @@ type conn struct {
 	changed         chan struct{} // closed and replaced at every change before ready is set
 	queue           [][]byte
 	queued          int // bytes
-	readBy, writeBy time.Time
+	readBy, writeBy clock.Deadline
 	closed          bool
 	resets          bool // Close sends a TCP reset and nothing else
 }
@@ -76,8 +78,8 @@ func (c *conn) handshake() {
 			c.queue = nil
 		}
 	}
-	_ = c.Conn.SetReadDeadline(c.readBy) // these fail only on a closed socket
-	_ = c.Conn.SetWriteDeadline(c.writeBy)
+	_ = c.Conn.SetReadDeadline(c.readBy.Time()) // these fail only on a closed socket
+	_ = c.Conn.SetWriteDeadline(c.writeBy.Time())
 	c.err = err
 	c.ready.Store(true)
 	c.wake()
@@ -122,18 +124,18 @@ func (c *conn) await(until time.Time) {
 }
 
 // interrupted returns why an operation with this deadline may not wait any longer, or nil. c.mu is held.
-func (c *conn) interrupted(deadline time.Time) error {
+func (c *conn) interrupted(deadline clock.Deadline) error {
 	switch {
 	case c.closed:
 		return net.ErrClosed
-	case !deadline.IsZero() && !time.Now().Before(deadline):
+	case deadline != clock.Deadline{} && deadline.Passed():
 		return os.ErrDeadlineExceeded
 	}
 	return nil
 }
 
 // awaitReady waits for the handshake until the deadline, which is one of c's.
-func (c *conn) awaitReady(deadline *time.Time) error {
+func (c *conn) awaitReady(deadline *clock.Deadline) error {
 	if !c.ready.Load() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -141,7 +143,7 @@ func (c *conn) awaitReady(deadline *time.Time) error {
 			if err := c.interrupted(*deadline); err != nil {
 				return err
 			}
-			c.await(*deadline)
+			c.await(deadline.Time())
 		}
 	}
 	return c.err
@@ -177,10 +179,10 @@ func (c *conn) enqueue(p []byte) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	until := c.made.Add(patience)
-	if !c.writeBy.IsZero() && c.writeBy.Before(until) {
-		until = c.writeBy
+	if by := c.writeBy.Time(); !by.IsZero() && by.Before(until) {
+		until = by
 	}
-	for !c.ready.Load() && c.interrupted(until) == nil {
+	for !c.ready.Load() && c.interrupted(clock.At(until)) == nil {
 		c.await(until)
 	}
 	if c.ready.Load() || c.closed || c.queued+len(p) > maxQueued {
@@ -202,13 +204,13 @@ func (c *conn) SetWriteDeadline(t time.Time) error {
 	return c.setDeadline(&c.writeBy, t, c.Conn.SetWriteDeadline)
 }
 
-func (c *conn) setDeadline(field *time.Time, t time.Time, set func(time.Time) error) error {
+func (c *conn) setDeadline(field *clock.Deadline, t time.Time, set func(time.Time) error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.ready.Load() && c.err == nil {
 		return set(t)
 	}
-	*field = t
+	*field = clock.At(t)
 	c.wake()
 	return nil
 }
@@ -218,7 +220,7 @@ func (c *conn) SetLinger(seconds int) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.resets = seconds == 0
-	return c.Conn.(*net.TCPConn).SetLinger(seconds)
+	return c.Conn.(interface{ SetLinger(int) error }).SetLinger(seconds)
 }
 
 // CloseWrite notifies the peer that nothing more will be sent.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/clock"
@@ -48,7 +49,21 @@ func Dial(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.
 		}
 		return c, err
 	}
+	return DialTCP(ctx, addr, timeout)
+}
+
+// DialTCP is [Dial] without a [Dialer]. The timeout and the connection's deadlines leave out the time in which slotdiff stands still.
+func DialTCP(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.Conn, error) {
 	// TCP keep-alives are off: on loopback a peer cannot vanish silently, and enabling them costs four system calls.
 	d := net.Dialer{Timeout: timeout, KeepAlive: -1}
-	return resources.Noted(d.DialContext(ctx, "tcp", addr.String()))
+	for end := clock.In(timeout); ; {
+		c, err := resources.Noted(d.DialContext(ctx, "tcp", addr.String()))
+		if err == nil {
+			return clock.Conn(c), nil
+		}
+		d.Timeout = end.Left()
+		if !os.IsTimeout(err) || d.Timeout <= 0 || ctx.Err() != nil {
+			return nil, err
+		}
+	}
 }

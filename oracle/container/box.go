@@ -19,6 +19,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/testcontainers/testcontainers-go"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -136,7 +137,7 @@ func (b *box) kill(ctx context.Context) (err error) {
 
 // remove kills the server, and removes its directory and a container that is its own.
 func (b *box) remove() (err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := clock.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	if !b.guest {
 		err = b.d.eng.remove(ctx, b.c.GetContainerID())
@@ -230,7 +231,7 @@ func (b *box) output(ctx context.Context, lines string) string {
 	if b.guest {
 		return b.guestOutput()()
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := clock.WithTimeout(ctx, answerTime)
 	defer cancel()
 	res, err := b.d.eng.api.ContainerLogs(ctx, b.c.GetContainerID(),
 		client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: lines})

@@ -27,6 +27,7 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -235,7 +236,7 @@ func (d *Driver) create(ctx context.Context, cmd []string, host bool) (*box, err
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), d.opt.StartTimeout)
+	ctx, cancel := clock.WithTimeout(context.WithoutCancel(ctx), d.opt.StartTimeout)
 	defer cancel()
 	b, err := d.newBox()
 	if err != nil {

@@ -1,10 +1,10 @@
 package container
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
@@ -17,7 +17,7 @@ var _ oracle.Disk = (*node)(nil)
 func (n *node) LimitFiles(size int64) error {
 	n.Ops.Lock()
 	defer n.Ops.Unlock()
-	ctx, cancel := context.WithTimeout(n.d.nodes.Closing, answerTime)
+	ctx, cancel := clock.WithTimeout(n.d.nodes.Closing, answerTime)
 	defer cancel()
 	if n.box.guest {
 		return fmt.Errorf("%w: the node shares its container with others", errors.ErrUnsupported)

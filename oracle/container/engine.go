@@ -18,6 +18,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 	tclog "github.com/testcontainers/testcontainers-go/log"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
 
@@ -64,7 +65,7 @@ func connect(ctx context.Context) (*engine, error) {
 	if err := configureLibrary(); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, connectTime)
+	ctx, cancel := clock.WithTimeout(ctx, connectTime)
 	defer cancel()
 	// The library falls back to the default socket when DOCKER_HOST does not answer, but a user who sets it wants that engine.
 	if host := os.Getenv("DOCKER_HOST"); host != "" {
@@ -193,8 +194,8 @@ func (e *engine) remove(ctx context.Context, id string) error {
 		return fmt.Errorf("remove container %.12s: %w", id, err)
 	}
 	// Another process is already removing it; wait for that.
-	deadline := time.Now().Add(10 * time.Second)
-	for time.Now().Before(deadline) && ctx.Err() == nil {
+	deadline := clock.In(10 * time.Second)
+	for !deadline.Passed() && ctx.Err() == nil {
 		if _, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{}); errdefs.IsNotFound(err) {
 			return nil
 		}

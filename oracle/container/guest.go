@@ -13,6 +13,7 @@ import (
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 )
 
@@ -28,7 +29,7 @@ const guestPoll = 5 * time.Millisecond
 
 // startHost returns the running host, or nil if there can be no guests.
 func (d *Driver) startHost() *box {
-	ctx, cancel := context.WithTimeout(d.nodes.Closing, d.opt.StartTimeout)
+	ctx, cancel := clock.WithTimeout(d.nodes.Closing, d.opt.StartTimeout)
 	defer cancel()
 	b, err := d.create(ctx, nil, true)
 	if err != nil {
@@ -55,7 +56,7 @@ func (d *Driver) newGuest(host *box) (*box, error) {
 
 // startGuest executes the server in the host. It cannot be canceled, because an interrupted request could leave a server that nobody tracks.
 func (b *box) startGuest(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), b.d.opt.StartTimeout)
+	ctx, cancel := clock.WithTimeout(context.WithoutCancel(ctx), b.d.opt.StartTimeout)
 	defer cancel()
 	api := b.d.eng.api
 	exec, err := api.ExecCreate(ctx, b.c.GetContainerID(), client.ExecCreateOptions{

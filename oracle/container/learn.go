@@ -13,6 +13,7 @@ import (
 
 	"github.com/containerd/errdefs"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -75,7 +76,7 @@ func (img image) modules() (directives [][2]string) {
 }
 
 func (d *Driver) learnRedis(ctx context.Context) (info probe.Info, err error) {
-	ctx, cancel := context.WithTimeout(ctx, d.opt.StartTimeout)
+	ctx, cancel := clock.WithTimeout(ctx, d.opt.StartTimeout)
 	defer cancel()
 	err = errNoEntry
 	for _, d.entry = range d.image.entries() {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
@@ -38,7 +39,7 @@ type node struct {
 }
 
 func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
-	ctx, cancel := context.WithTimeout(ctx, d.opt.StartTimeout)
+	ctx, cancel := clock.WithTimeout(ctx, d.opt.StartTimeout)
 	defer cancel()
 	defer context.AfterFunc(d.nodes.Closing, cancel)()
 	return launch.Start(spec, func() (*node, error) { return d.startOnce(ctx, spec) })
@@ -218,7 +219,7 @@ func (n *node) kill() error {
 	n.mu.Lock()
 	n.wanted = true
 	n.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := clock.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	if err := n.box.kill(ctx); err != nil {
 		return fmt.Errorf("node %s: kill: %w", n.Name(), err)
@@ -236,7 +237,7 @@ func (n *node) Restart(ctx context.Context) error {
 	if err := n.kill(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(transport.With(ctx, n.TLS), slowdown.Limit(ctx, n.d.opt.StartTimeout))
+	ctx, cancel := clock.WithTimeout(transport.With(ctx, n.TLS), slowdown.Limit(ctx, n.d.opt.StartTimeout))
 	defer cancel()
 	defer context.AfterFunc(n.d.nodes.Closing, cancel)()
 	n.mu.Lock()
@@ -266,7 +267,7 @@ func (n *node) freeze(verb string, paused bool) error {
 	if n.paused == paused {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := clock.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	if err := n.box.freeze(ctx, paused); err != nil {
 		return fmt.Errorf("node %s: %s: %w", n.Name(), verb, err)
@@ -310,7 +311,7 @@ func (n *node) stop(reuse bool) error {
 // retire turns the node's server into an idle one, which keeps its ports until it is reused or removed.
 func (n *node) retire() error {
 	// This is enough on a busy machine. A hung or hostile server is not worth a longer wait.
-	ctx, cancel := context.WithTimeout(n.d.nodes.Closing, 2*time.Second)
+	ctx, cancel := clock.WithTimeout(n.d.nodes.Closing, 2*time.Second)
 	defer cancel()
 	return n.box.becomeIdle(ctx, n.Addr(), n.ReleasePorts)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 )
@@ -44,7 +45,7 @@ func (b *box) finishCrash(r *crash.Report) bool {
 	b.mu.Lock()
 	b.crashedBy = syscall.Signal(signal)
 	b.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), b.d.opt.StartTimeout)
+	ctx, cancel := clock.WithTimeout(context.Background(), b.d.opt.StartTimeout)
 	defer cancel()
 	return b.kill(ctx) == nil
 }
@@ -78,7 +79,7 @@ func (b *box) tail(since time.Time) func() string {
 		return b.guestOutput()
 	}
 	return func() string {
-		ctx, cancel := context.WithTimeout(context.Background(), answerTime)
+		ctx, cancel := clock.WithTimeout(context.Background(), answerTime)
 		defer cancel()
 		opt := client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Since: since.Format(time.RFC3339Nano)}
 		res, err := b.d.eng.api.ContainerLogs(ctx, b.c.GetContainerID(), opt)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
 // Watched is implemented by the nodes of drivers that can read a running server's output.
@@ -51,7 +53,7 @@ func (w *Watcher) Next() *Report {
 	defer w.mu.Unlock()
 	text, before := w.partial, ""
 	var reports []*Report
-	for deadline := time.Now().Add(patience); ; {
+	for deadline := clock.In(patience); ; {
 		text += w.more()
 		complete := strings.LastIndexByte(text, '\n') + 1
 		if w.partial = text[complete:]; len(w.partial) > maxLine {
@@ -66,7 +68,7 @@ func (w *Watcher) Next() *Report {
 			now += r.Excerpt()
 			pending = pending || r.unfinished || r.Class == Fatal && !r.doubtful
 		}
-		if now == before && !pending || time.Now().After(deadline) {
+		if now == before && !pending || deadline.Passed() {
 			break
 		}
 		before = now

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -83,7 +84,7 @@ func Open(ctx context.Context, addrs []netip.AddrPort) (*Addresses, error) {
 }
 
 func survey(ctx context.Context, a netip.AddrPort) (id oracle.Identity, caps oracle.Capabilities, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := clock.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	if err := launch.Ping(ctx, a, false); errors.Is(err, launch.ErrNotListening) {
 		return id, 0, errors.New("connection refused: no server listens there")
@@ -190,7 +191,7 @@ func (d *Addresses) Close() error {
 	clear(d.claimed)
 	d.mu.Unlock()
 	err := launch.EndAll(left, (*node).Stop)
-	ctx, cancel := context.WithTimeout(context.Background(), resetTime)
+	ctx, cancel := clock.WithTimeout(context.Background(), resetTime)
 	defer cancel()
 	for a, isClaimed := range claimed {
 		if isClaimed {
@@ -325,7 +326,7 @@ func (n *node) Stop() error {
 	n.stopOnce.Do(func() {
 		close(n.stop)
 		n.watching.Wait()
-		ctx, cancel := context.WithTimeout(context.Background(), resetTime)
+		ctx, cancel := clock.WithTimeout(context.Background(), resetTime)
 		defer cancel()
 		if n.ctl != nil && n.Err() == nil {
 			n.stopErr = n.ctl.giveBack(ctx)

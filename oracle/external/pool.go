@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 )
@@ -75,7 +76,7 @@ func (p *Pool) take(ctx context.Context, name string) (s *pooled, used bool, err
 
 // put resets a server and keeps it. It stops one that cannot be reset or is not needed.
 func (p *Pool) put(s *pooled) error {
-	ctx, cancel := context.WithTimeout(context.Background(), resetTime)
+	ctx, cancel := clock.WithTimeout(context.Background(), resetTime)
 	defer cancel()
 	if len(p.idle) < maxIdle && s.ctl.ping(ctx) == nil && s.ctl.reset(ctx) == nil {
 		select {

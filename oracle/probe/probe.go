@@ -16,8 +16,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
-	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -53,9 +53,9 @@ func ClientOver(t *transport.TLS, addr netip.AddrPort) *redis.Client {
 		MaxRetries:      -1,
 		DialerRetries:   1,
 		DisableIdentity: true,
-		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
-			d := net.Dialer{Timeout: 5 * time.Second, KeepAlive: -1} // on loopback, keepalive only costs system calls
-			c, err := resources.Noted(d.DialContext(ctx, network, addr))
+		DialTimeout:     clock.Forever, // the dialer has a limit of its own, which leaves out standstills
+		Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			c, err := transport.DialTCP(ctx, addr, 5*time.Second)
 			if err != nil {
 				return nil, err
 			}

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/runenv"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
@@ -207,12 +208,12 @@ func (inc *incarnation) kill() error {
 
 // awaitEnd waits for a server that was killed.
 func (inc *incarnation) awaitEnd(timeout time.Duration) error {
-	t := time.NewTimer(timeout)
-	defer t.Stop()
+	passed, stop := clock.Timeout(timeout)
+	defer stop()
 	select {
 	case <-inc.done:
 		return inc.leftover
-	case <-t.C:
+	case <-passed:
 	}
 	if inc.host == nil {
 		return fmt.Errorf("process %d did not end within %v of SIGKILL", inc.cmd.Process.Pid, timeout)
@@ -240,7 +241,7 @@ func (inc *incarnation) freeze(sig syscall.Signal) error {
 	if !inc.signal(sig) {
 		return errNotRunning
 	}
-	for deadline := time.Now().Add(5 * time.Second); time.Now().Before(deadline); time.Sleep(200 * time.Microsecond) {
+	for deadline := clock.In(5 * time.Second); !deadline.Passed(); time.Sleep(200 * time.Microsecond) {
 		if p, ok := proc.Get(inc.cmd.Process.Pid); !ok || (p.State == 'T') == stop {
 			return nil
 		}

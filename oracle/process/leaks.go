@@ -5,6 +5,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -69,7 +70,7 @@ func (inc *incarnation) terminate(limit time.Duration) {
 	} else if !inc.hasEnded() && (server == inc.cmd.Process.Pid || inc.family.Has(server)) {
 		_ = syscall.Kill(server, syscall.SIGTERM) // it may have ended just now
 	}
-	for end := time.Now().Add(limit); time.Now().Before(end); {
+	for end := clock.In(limit); !end.Passed(); {
 		select {
 		case <-inc.done:
 			return
@@ -79,7 +80,7 @@ func (inc *incarnation) terminate(limit time.Duration) {
 			continue
 		}
 		if _, runs := proc.Get(server); !runs {
-			server, end = 0, time.Now().Add(wrapperExit)
+			server, end = 0, clock.In(wrapperExit)
 		}
 	}
 }

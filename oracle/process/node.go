@@ -9,6 +9,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/runenv"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
@@ -160,7 +161,7 @@ func (n *node) stop() error {
 
 // launch starts an incarnation and waits until it is ready and verified.
 func (n *node) launch(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(transport.With(ctx, n.TLS), slowdown.Limit(ctx, n.d.opt.StartTimeout))
+	ctx, cancel := clock.WithTimeout(transport.With(ctx, n.TLS), slowdown.Limit(ctx, n.d.opt.StartTimeout))
 	defer cancel()
 	defer context.AfterFunc(n.d.nodes.Closing, cancel)()
 	place := n.Place(n.Dir())

@@ -25,9 +25,9 @@ func (c *cluster) interval() time.Duration {
 // await polls until try finds nothing, and otherwise returns its last violation. While the reference is slow, a poll counts as one interval however
 // long it takes, so the limit stretches on a busy machine. Beyond maxStretch the run is abandoned without a verdict.
 func (c *cluster) await(ctx context.Context, limit time.Duration, try func() *record.Violation) error {
-	began := c.clock.Now()
+	began := c.clock.Start()
 	var lasted time.Duration // how long a check has kept failing although the nodes agree
-	for spent, last := time.Duration(0), began; ; {
+	for spent, last := time.Duration(0), c.clock.Now(); ; {
 		v := try()
 		took := c.interval()
 		if !c.machine.busySince(last) {
@@ -45,7 +45,7 @@ func (c *cluster) await(ctx context.Context, limit time.Duration, try func() *re
 			return nil
 		case spent >= limit || lasted > grace:
 			return v
-		case c.clock.Since(began) > maxStretch*limit:
+		case began.Elapsed() > maxStretch*limit:
 			c.locked(func() { c.run.Starved, c.run.Awaited, v.At, v.Step = true, v, c.now(), c.steps })
 			c.abort()
 		}

@@ -3,6 +3,8 @@ package live
 import (
 	"sync/atomic"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
 // Load is the machine load, as measured by the reference's clusters and slotdiff's own timers. The machine is blamed for a delay only while they are
@@ -33,10 +35,16 @@ func (l *Load) note(late time.Duration) {
 
 // stalledSince reports whether the machine has stalled since a moment.
 func (l *Load) stalledSince(t time.Time) bool {
-	return l != nil && l.stalled.Load() != nil && l.stalled.Load().After(t)
+	if l == nil {
+		return false
+	}
+	return clock.StoodStillSince(t) || l.stalled.Load() != nil && l.stalled.Load().After(t)
 }
 
 // busySince reports whether the machine was slow since a moment, or shortly before it.
 func (l *Load) busySince(t time.Time) bool {
-	return l != nil && l.slow.Load() != nil && t.Sub(*l.slow.Load()) < aftermath
+	if l == nil {
+		return false
+	}
+	return clock.StoodStillSince(t.Add(-aftermath)) || l.slow.Load() != nil && t.Sub(*l.slow.Load()) < aftermath
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
 const (
@@ -25,9 +26,9 @@ func (r *run) awaitState(c *conn, s *trace.Step) {
 		within = min(within, stalledWait)
 	}
 	wanted := regexp.MustCompile(s.Until) // the parser has checked it
-	end := r.now().Add(within)
-	for pause := time.Millisecond; r.now().Before(end) && r.ctx.Err() == nil; pause = min(2*pause, awaitEvery) {
-		if !r.world.await(c, end.Sub(r.now())) || c.state().closed || wanted.Match(c.lastAnswer()) {
+	end := clock.Of(r.ctx).In(within)
+	for pause := time.Millisecond; !end.Passed() && r.ctx.Err() == nil; pause = min(2*pause, awaitEvery) {
+		if !r.world.await(c, end.Left()) || c.state().closed || wanted.Match(c.lastAnswer()) {
 			return
 		}
 		r.sleep(pause)

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/topology"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 )
 
@@ -61,12 +62,12 @@ func (c *cluster) each(f func(*node) error) error {
 }
 
 // poll calls look, less and less often, until it returns true or an error. done is false if the time has run out.
-// Half of that time must have gone into pauses, so that a stall of this process is not taken for one of a server.
+// Half of that time must have gone into pauses, so that a machine on which each look is slow is not taken for a stalled server.
 func (c *cluster) poll(within time.Duration, look func() (bool, error)) (done bool, err error) {
 	const longest = 120 * time.Millisecond
-	end, pause := c.now().Add(within), time.Millisecond
+	end, pause := clock.Of(c.ctx).In(within), time.Millisecond
 	for paused := time.Duration(0); c.ctx.Err() == nil; {
-		late := !c.now().Before(end) && paused >= within/2
+		late := end.Passed() && paused >= within/2
 		if done, err = look(); done || err != nil || late {
 			return done, err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/harness/step/matrix/used"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
 // steps runs the steps in order. If a node crashes, a trace in real time is cut there. In virtual time a shorter one would be another
@@ -59,9 +60,9 @@ func (r *run) prepare() {
 			}
 		}
 	}
-	end := r.now().Add(time.Second)
+	end := clock.Of(r.ctx).In(time.Second)
 	for _, c := range r.all {
-		if !r.world.await(c, end.Sub(r.now())) {
+		if !r.world.await(c, end.Left()) {
 			return
 		}
 	}

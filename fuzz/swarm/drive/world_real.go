@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -31,7 +32,9 @@ func (realWorld) open(c *conn) (socket, error) {
 }
 
 func (realWorld) await(c *conn, limit time.Duration) bool {
-	for timeout := time.After(limit); !c.isIdle(); {
+	timeout, stop := clock.Timeout(limit)
+	defer stop()
+	for !c.isIdle() {
 		select {
 		case <-c.socket.(*realSocket).idle:
 		case <-timeout:
@@ -49,9 +52,11 @@ func (w realWorld) deliver(r *run, c *conn, _ *trace.Step, answersNext bool) {
 	if answersNext && w.await(c, replyWait) {
 		return
 	}
+	timeout, stop := clock.Timeout(replyWait)
+	defer stop()
 	select {
 	case <-c.socket.(*realSocket).written:
-	case <-time.After(replyWait):
+	case <-timeout:
 	}
 	f := r.conn(c.node, fence)
 	if f == nil || len(f.state().open) > 0 {

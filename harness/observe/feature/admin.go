@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -119,7 +120,7 @@ func (p *prober) askMeet(ctx context.Context, second oracle.Node) bool {
 	}
 	defer slowdown.BeginWait(ctx, "two nodes to list each other after CLUSTER MEET")()
 	limit := slowdown.Limit(ctx, meetTimeout)
-	for end := time.Now().Add(limit); time.Now().Before(end); {
+	for end := clock.In(limit); !end.Passed(); {
 		if client.Ended(p.node) != nil || client.Ended(second) != nil {
 			p.untried(Meet)
 			return false

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/slot"
@@ -70,7 +71,7 @@ func (p *prober) serveKeys(ctx context.Context, s *Server) {
 	}
 	defer slowdown.BeginWait(ctx, "a node to serve the slots that it was given")()
 	tick := time.Tick(50 * time.Millisecond)
-	for end := time.Now().Add(slowdown.Limit(ctx, meetTimeout)); time.Now().Before(end) && ctx.Err() == nil; <-tick {
+	for end := clock.In(slowdown.Limit(ctx, meetTimeout)); !end.Passed() && ctx.Err() == nil; <-tick {
 		if reply, _ := p.try(ctx, "GET", key); !reply.IsError() || !routed.Match(reply.Str) {
 			return
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/peer/puppet"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -250,10 +251,10 @@ func (p *prober) start(ctx context.Context) (oracle.Node, error) {
 		return p.driver.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true, Directives: directives, Files: files})
 	}
 	p.spec = oracle.NodeSpec{Name: "probe", Shared: true, Files: files}
-	begun := time.Now()
+	begun := clock.Start()
 	n, err := start(tuning, files)
 	if err == nil {
-		p.startTime, p.spec.Directives = time.Since(begun), tuning
+		p.startTime, p.spec.Directives = begun.Elapsed(), tuning
 		return n, nil
 	}
 	if n, err = start(nil, files); err != nil {
@@ -365,9 +366,9 @@ func (p *prober) tryOn(ctx context.Context, n oracle.Node, args ...string) (repl
 	c, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, probeTimeout))
 	if err == nil {
 		defer c.Close()
-		begun := time.Now()
+		begun := clock.Start()
 		if reply, err = c.Do(args...); err == nil {
-			p.answeredIn(time.Since(begun))
+			p.answeredIn(begun.Elapsed())
 		}
 	}
 	if err != nil && !client.IsTimeout(err) { // a server may close the connection a moment before it dies

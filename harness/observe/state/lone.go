@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/answer/mask"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
 // Lone is the only real node of a fuzzer's side. It serves many episodes, so it has no Origin.
@@ -70,8 +71,8 @@ func Compare(want, got Facts) (_ []Difference, others outcome.Tally) {
 // Settle calls done, at growing intervals of up to a server's tick, until it returns true, the time is over or ctx ends.
 func Settle(ctx context.Context, within time.Duration, done func() bool) {
 	const tick = 100 * time.Millisecond
-	deadline := time.Now().Add(within)
-	for pause := time.Millisecond; !done() && time.Now().Before(deadline); pause = min(2*pause, tick) {
+	deadline := clock.In(within)
+	for pause := time.Millisecond; !done() && !deadline.Passed(); pause = min(2*pause, tick) {
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():

@@ -254,7 +254,7 @@ func (c *cluster) meet(ctx context.Context, m *member) error {
 // await polls a node until what it says of every member satisfies agrees.
 func (c *cluster) await(ctx context.Context, m *member, cause string, agrees func(want, seen *Node) bool) error {
 	var behind string
-	begun, gaveUp := clock.Now(ctx), false
+	begun, gaveUp := clock.Of(ctx).Start(), false
 	done, err := poll(ctx, convergeTimeout, func() (bool, error) {
 		v, _, err := m.look(ctx)
 		if err != nil {
@@ -263,7 +263,7 @@ func (c *cluster) await(ctx context.Context, m *member, cause string, agrees fun
 		for _, other := range c.members {
 			if seen := v.Node(other.ID); seen == nil || !agrees(other.Node, seen) {
 				behind, m.seen = other.Name, nil
-				gaveUp = clock.Now(ctx).Sub(begun) > slowdown.Limit(ctx, hopelessWait) && c.failures.hopeless(cause, c.want)
+				gaveUp = begun.Elapsed() > slowdown.Limit(ctx, hopelessWait) && c.failures.hopeless(cause, c.want)
 				return gaveUp, nil
 			}
 		}
@@ -276,14 +276,14 @@ func (c *cluster) await(ctx context.Context, m *member, cause string, agrees fun
 		return nil
 	}
 	c.failures.failed(cause, c.want)
-	waited := clock.Now(ctx).Sub(begun).Round(time.Second)
+	waited := begun.Elapsed().Round(time.Second)
 	return &Error{Cause: cause, Detail: fmt.Sprintf("what node %s says of node %s, after %v", m.Name, behind, waited)}
 }
 
 func poll(ctx context.Context, within time.Duration, look func() (bool, error)) (done bool, err error) {
-	end := clock.Now(ctx).Add(slowdown.Limit(ctx, within))
+	end := clock.Of(ctx).In(slowdown.Limit(ctx, within))
 	for interval := pollInterval; ; interval = min(interval*3/2, 8*pollInterval) {
-		if done, err := look(); done || err != nil || clock.Now(ctx).After(end) {
+		if done, err := look(); done || err != nil || end.Left() < 0 {
 			return done, err
 		}
 		clock.Sleep(ctx, interval)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/slot"
@@ -56,7 +57,7 @@ func (h *Hook) run(ctx context.Context, t Topology, m *Migration) (string, error
 		return "", err
 	}
 	limit := slowdown.Limit(ctx, hookTimeout)
-	running, cancel := context.WithTimeout(ctx, limit)
+	running, cancel := clock.WithTimeout(ctx, limit)
 	defer cancel()
 	cmd := exec.CommandContext(running, "/bin/sh", "-c", h.Command)
 	var output tail

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -64,12 +65,14 @@ func Health(ctx context.Context, s Server) error {
 			break // it closed the connection or no longer listens
 		}
 	}
+	reported, stop := clock.Timeout(crashReportTime)
+	defer stop()
 	select {
 	case <-s.Done():
 		return Ended(s)
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(crashReportTime):
+	case <-reported:
 	}
 	if !IsTimeout(last) {
 		if last = Ping(ctx, s.Addr(), pulse); last == nil {
@@ -81,9 +84,7 @@ func Health(ctx context.Context, s Server) error {
 
 // Ping returns nil if a server answers PING on a fresh connection. It times out at once if ctx ends.
 func Ping(ctx context.Context, addr netip.AddrPort, within time.Duration) error {
-	dialing, cancel := context.WithTimeout(ctx, within)
-	defer cancel()
-	c, err := Dial(dialing, addr, within)
+	c, err := Dial(ctx, addr, within)
 	if err != nil {
 		return err
 	}

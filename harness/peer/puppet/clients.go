@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
@@ -49,5 +50,5 @@ func (p *Puppet) Accept(ctx context.Context) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.cfg.TLS.Server(nc), nil
+	return p.cfg.TLS.Server(clock.Conn(nc)), nil
 }

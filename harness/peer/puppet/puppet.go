@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/tcpreset"
 	"github.com/slotdiff/slotdiff/internal/transport"
@@ -213,7 +214,7 @@ func (p *Puppet) accept() {
 		if err != nil {
 			return // the listener is closed
 		}
-		conn = p.cfg.TLS.Server(conn)
+		conn = p.cfg.TLS.Server(clock.Conn(conn))
 		p.mu.Lock()
 		p.inbound++
 		name := In + strconv.Itoa(p.inbound)
@@ -239,7 +240,7 @@ func (p *Puppet) Dial(ctx context.Context, addr netip.AddrPort, name string) err
 	if err != nil {
 		return p.errorf(name, "%w", err)
 	}
-	conn = transport.In(ctx).Client(conn)
+	conn = transport.In(ctx).Client(clock.Conn(conn))
 	if err := p.addLink(name, false, conn); err != nil {
 		conn.Close()
 		return err

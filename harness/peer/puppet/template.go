@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/peer/guard"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -209,7 +210,7 @@ func (l *link) autoReply(frame []byte) {
 		panic("puppet: a template that Set accepted cannot build a PONG: " + err.Error())
 	}
 	// The link's reader reports it if the link has closed.
-	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
+	ctx, cancel := clock.WithTimeout(context.Background(), answerTimeout)
 	defer cancel()
 	_ = l.write(ctx, pong)
 }

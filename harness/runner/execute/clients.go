@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -30,7 +31,7 @@ func (c *call) acceptClient(ctx context.Context, op *verb.Accept) (Output, error
 }
 
 func (a *actor) accept(ctx context.Context, d time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, d)
+	ctx, cancel := clock.WithTimeout(ctx, d)
 	defer cancel()
 	return a.Accept(ctx)
 }

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -59,7 +59,7 @@ func (c *call) outlasts(ctx context.Context) bool {
 	if more == 0 || c.side.role != verdict.Oracle && !c.side.waiter.wasSlow() || !c.node.reachable() {
 		return false
 	}
-	for end := time.Now().Add(more); time.Now().Before(end); {
+	for end := clock.In(more); !end.Passed(); {
 		checker, err := c.node.checkConn(ctx)
 		if err != nil {
 			return false

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/observe/dataset"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
@@ -14,7 +15,7 @@ func (c *call) dataset(ctx context.Context, op *verb.Dataset) (Output, error) {
 	if !op.Notes && c.side.noted == nil {
 		return Output{}, errors.New("dataset same: no step before it has noted any data")
 	}
-	end := time.Now().Add(slowdown.Limit(ctx, 2*time.Second))
+	end := clock.In(slowdown.Limit(ctx, 2*time.Second))
 	for {
 		data, err := c.node.readData(ctx)
 		if err != nil {
@@ -26,7 +27,7 @@ func (c *call) dataset(ctx context.Context, op *verb.Dataset) (Output, error) {
 		d, unequal := dataset.Compare(c.side.noted, data, 0)
 		if !unequal {
 			return ok, nil
-		} else if time.Now().After(end) {
+		} else if end.Passed() {
 			return ok, c.node.broken("its data differs in %s: %s", d.Aspect, d.Text("noted", "now"))
 		}
 		select {

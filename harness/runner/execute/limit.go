@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
@@ -38,8 +39,8 @@ type limit struct {
 	// waits for.
 	provesNothing bool
 
-	// begun is when the wait began, and whole is when the step's own limit ends.
-	begun time.Time
+	// begun has run since the wait began, and whole is when the step's own limit ends.
+	begun clock.Stopwatch
 	whole slowdown.Deadline
 }
 
@@ -103,7 +104,7 @@ func (l *Lockstep) noteArrival(st *verb.Reading, step *verdict.Step) {
 // begin starts the wait for something that is due within d, and returns the wait's first deadline, which overtime may extend. after turns a duration
 // into a deadline.
 func (l *limit) begin(d time.Duration, after func(time.Duration) slowdown.Deadline) slowdown.Deadline {
-	l.begun, l.whole = time.Now(), after(d)
+	l.begun, l.whole = clock.Start(), after(d)
 	return after(l.atMost(d))
 }
 
@@ -116,7 +117,7 @@ func (s *side) overtime(ctx context.Context) time.Duration {
 	}
 	more := followEvery
 	if waiting, took := s.waiter.other(); !waiting {
-		l.follows, more = false, slowdown.Limit(ctx, l.slack)+took*3/2-time.Since(l.begun)
+		l.follows, more = false, slowdown.Limit(ctx, l.slack)+took*3/2-l.begun.Elapsed()
 	}
 	return max(0, min(more, l.whole.Left()))
 }

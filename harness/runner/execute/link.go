@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
@@ -18,7 +19,7 @@ func (c *call) link(ctx context.Context, w scenario.Word) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, dialAllowance))
+	ctx, cancel := clock.WithTimeout(ctx, slowdown.Limit(ctx, dialAllowance))
 	defer cancel()
 	c.puppet.AwaitLink(ctx, name)
 	return name, nil

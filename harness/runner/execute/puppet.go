@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/puppet"
 	"github.com/slotdiff/slotdiff/harness/step/names"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -116,7 +117,7 @@ func (c *call) sendPacket(ctx context.Context, op *verb.SendPacket) (Output, err
 		return Output{}, err
 	}
 	guard.Exercise(frame) // tests our own codec on the frame, so that the case saved for a codec bug reproduces that bug
-	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, replyTimeout))
+	ctx, cancel := clock.WithTimeout(ctx, slowdown.Limit(ctx, replyTimeout))
 	defer cancel()
 	p.sent(link, frame, op.Times)
 	if op.Times > 1 {
@@ -181,7 +182,7 @@ func (c *call) recv(ctx context.Context, w *verb.Awaited) (ev puppet.Event, _ Ou
 	end, restore := c.allow(ctx, w.Within)
 	defer restore()
 	ev, err = patiently(ctx, c, &end, func(ctx context.Context, d time.Duration) (puppet.Event, error) {
-		ctx, cancel := context.WithTimeout(ctx, d)
+		ctx, cancel := clock.WithTimeout(ctx, d)
 		defer cancel()
 		return c.puppet.Recv(ctx, f)
 	})

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -28,6 +27,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -172,7 +172,7 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 	if late := s.lag.step(); late > 0 {
 		_ = pause(ctx, late, nil) // the step itself reports a canceled ctx
 	}
-	start := time.Now()
+	start := clock.Start()
 	s.trace.step(st.Step)
 	if n := s.nodes[s.traits.ExitsAfter[st]]; n != nil {
 		n.down = true
@@ -208,7 +208,7 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 		}
 	}
 	s.noteDeparture(st, a)
-	a.Duration = time.Since(start)
+	a.Duration = start.Elapsed()
 	s.trace.answer(a)
 	return a, remarks
 }

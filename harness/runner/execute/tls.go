@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/step/verb"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -23,7 +24,7 @@ func (s *side) awaitHandshakes(ctx context.Context) {
 	if transport.In(ctx) == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, handshakeTime))
+	ctx, cancel := clock.WithTimeout(ctx, slowdown.Limit(ctx, handshakeTime))
 	defer cancel()
 	for _, p := range s.puppets {
 		p.AwaitGreetings(ctx)

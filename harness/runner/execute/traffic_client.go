@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -113,7 +114,7 @@ func (c *TrafficClient) increment(ctx context.Context) error {
 // write sends a command to the first node, follows redirects and retries temporary errors, and returns the final reply.
 func (c *TrafficClient) write(ctx context.Context, command ...string) (resp.Value, error) {
 	at, commands := c.First, [][]string{command}
-	for end := time.Now().Add(slowdown.Limit(ctx, trafficPatience)); ; {
+	for end := clock.In(slowdown.Limit(ctx, trafficPatience)); ; {
 		replies, err := c.ask(ctx, at, commands...)
 		if err != nil {
 			return resp.Value{}, err
@@ -122,7 +123,7 @@ func (c *TrafficClient) write(ctx context.Context, command ...string) (resp.Valu
 		switch kind := errorCode(reply); {
 		case !reply.IsError():
 			return reply, nil
-		case time.Now().After(end) || !slices.Contains([]string{"MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "LOADING"}, kind):
+		case end.Passed() || !slices.Contains([]string{"MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "LOADING"}, kind):
 			return reply, fmt.Errorf("a write to %s is refused: -%s", c.Key, reply.Str)
 		case kind == "MOVED", kind == "ASK":
 			words := strings.Fields(string(reply.Str))

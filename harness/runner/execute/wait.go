@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -46,7 +47,7 @@ const linksTimeout = 5 * time.Second
 // awaitLinks waits until CLUSTER LINKS lists count links. It never fails the step, because a server need not have the command, and the later steps
 // show the effect of a missing link.
 func (n *node) awaitLinks(ctx context.Context, count int) {
-	for end := time.Now().Add(slowdown.Limit(ctx, linksTimeout)); n.reachable() && time.Now().Before(end); {
+	for end := clock.In(slowdown.Limit(ctx, linksTimeout)); n.reachable() && !end.Passed(); {
 		checker, err := n.checkConn(ctx)
 		if err != nil {
 			return
@@ -79,7 +80,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		most = pollMin
 	}
 	var last []string
-	begun := time.Now()
+	begun := clock.Start()
 	since, steady := begun, deadline(ctx, minWait)
 	for interval := pollMin; ; interval = min(2*interval, max(most, pollMin)) {
 		over := end.Passed()
@@ -94,14 +95,14 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 			}
 		}
 		logged := n.logged()
-		out, err := look(ctx, over || goal.final || c.side.referenceKind == refkind.OtherBuild && time.Since(begun) > minWait/2)
+		out, err := look(ctx, over || goal.final || c.side.referenceKind == refkind.OtherBuild && begun.Elapsed() > minWait/2)
 		if err != nil {
 			return out, err
 		}
 		seen := c.side.canonical(out).Lines
 		if !slices.Equal(seen, last) {
 			c.side.sightings.change(c, last, seen)
-			last, since, steady = seen, time.Now(), deadline(ctx, minWait)
+			last, since, steady = seen, clock.Start(), deadline(ctx, minWait)
 		}
 		met, more := goal.met(ctx, seen)
 		if met {
@@ -117,7 +118,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		out.unexecuted = c.unexecuted(n)
 		hopeless := out.unexecuted != "" || c.side.server.NoCommand(out.Kind, out.Lines) ||
 			c.side.waits.hopeless(c.Step, seen, steady.Passed())
-		if goal.want == nil && time.Since(since) > time.Second && !out.split || over || goal.referenceAnswer == nil && hopeless {
+		if goal.want == nil && since.Elapsed() > time.Second && !out.split || over || goal.referenceAnswer == nil && hopeless {
 			return out, nil
 		}
 		if err := pause(ctx, min(interval, max(end.Left(), pollMin)), logged); err != nil {

@@ -5,9 +5,9 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -96,8 +96,8 @@ func upToFence(conn *client.Conn, commands ...[]string) (received []resp.Value, 
 	if err := conn.Write(request); err != nil {
 		return nil, err
 	}
-	for due, end := len(commands)+1, time.Now().Add(conn.Timeout); ; {
-		v, err := conn.Read(time.Until(end))
+	for due, end := len(commands)+1, clock.In(conn.Timeout); ; {
+		v, err := conn.Read(end.Left())
 		if err != nil {
 			return nil, err
 		}
@@ -123,11 +123,11 @@ func whilePaused(s Server, conn *client.Conn, call []string) (replies []resp.Val
 	}
 	replies = []resp.Value{{}}
 	err = conn.Write(resp.AppendCommandStrings(nil, call...))
-	for end := time.Now().Add(conn.Timeout); err == nil && len(replies) == 1 && !conn.Waiting() && !conn.Closed(); {
+	for end := clock.In(conn.Timeout); err == nil && len(replies) == 1 && !conn.Waiting() && !conn.Closed(); {
 		var info resp.Value
 		if info, err = admin.Do("INFO", "clients"); strings.Contains(string(info.Str), "\nblocked_clients:1") {
 			replies = append(replies, remark("PAUSED it waited for the end of the pause"))
-		} else if time.Now().After(end) {
+		} else if end.Passed() {
 			err = os.ErrDeadlineExceeded
 		}
 	}

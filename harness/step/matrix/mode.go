@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/slotdiff/slotdiff/harness/answer/mask"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -150,8 +150,8 @@ func (c *Cell) untilFence(conn *client.Conn, commands ...[]string) (received []r
 	if err := conn.Write(request); err != nil {
 		return nil, err
 	}
-	for end := time.Now().Add(conn.Timeout); ; {
-		v, err := conn.Read(time.Until(end))
+	for end := clock.In(conn.Timeout); ; {
+		v, err := conn.Read(end.Left())
 		switch {
 		case errors.Is(err, client.ErrClosed) && c.Row.Has(Disrupts):
 			return append(received, remark("CLOSED by the server")), nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 )
@@ -74,7 +75,7 @@ func readEngine(file string) (e engine, ok bool) {
 
 // call runs the client and returns the words of its output.
 func (e engine) call(args ...string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), EngineTimeout)
+	ctx, cancel := clock.WithTimeout(context.Background(), EngineTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, e.client, args...)
 	if e.host != "" {
@@ -94,13 +95,13 @@ func (e engine) apply(verb []string, filters ...string) (ids []string, err error
 	for _, f := range filters {
 		list = append(list, "--filter", f)
 	}
-	for deadline := time.Now().Add(EngineTimeout / 3); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := clock.In(EngineTimeout / 3); ; time.Sleep(20 * time.Millisecond) {
 		left, listErr := e.call(list...)
 		if listErr != nil || len(left) == 0 {
 			return ids, listErr
 		}
 		ids = left
-		if _, err = e.call(append(verb, left...)...); err == nil || time.Now().After(deadline) {
+		if _, err = e.call(append(verb, left...)...); err == nil || deadline.Passed() {
 			return ids, err
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 )
 
@@ -127,13 +128,13 @@ const signalTimeout = 5 * time.Second
 
 // signal repeats sig until every member is in the wanted state, so that it also reaches a child forked in the meantime.
 func (f *Family) signal(sig syscall.Signal, reached func(proc.Status) bool) (signaled []int, err error) {
-	deadline := time.Now().Add(signalTimeout)
+	deadline := clock.In(signalTimeout)
 	for pause := 200 * time.Microsecond; ; pause = min(2*pause, 50*time.Millisecond) {
 		left := slices.DeleteFunc(f.Members(), reached)
 		if len(left) == 0 {
 			return signaled, nil
 		}
-		if time.Now().After(deadline) {
+		if deadline.Passed() {
 			return signaled, fmt.Errorf("process %d: %v had no effect within %v", left[0].PID, sig, signalTimeout)
 		}
 		for _, p := range left {
@@ -152,10 +153,10 @@ func (f *Family) Kill() (killed []int, err error) {
 
 // AwaitGone waits until processes that were killed have ended.
 func AwaitGone(processes []proc.Status) error {
-	deadline := time.Now().Add(signalTimeout)
+	deadline := clock.In(signalTimeout)
 	for _, p := range processes {
 		for now, runs := proc.Get(p.PID); runs && now.Start == p.Start; now, runs = proc.Get(p.PID) {
-			if time.Now().After(deadline) {
+			if deadline.Passed() {
 				return fmt.Errorf("process %d did not end within %v of SIGKILL", p.PID, signalTimeout)
 			}
 			time.Sleep(time.Millisecond)

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
@@ -76,7 +77,7 @@ func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
 			likely = nil
 		case <-time.After(pause):
 		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", *reason.Load(), ctx.Err())
+			return fmt.Errorf("%w: %w", *reason.Load(), endOf(ctx))
 		}
 		before := reason.Swap(&errSilent) // for as long as the PING takes
 		err := ping(ctx, w.Addr, w.HasPassword)
@@ -94,6 +95,14 @@ func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
 			reason.Store(&err)
 		}
 	}
+}
+
+// endOf is the error of a context that has ended, also if a timeout of package clock has ended its parent.
+func endOf(ctx context.Context) error {
+	if errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+		return context.DeadlineExceeded
+	}
+	return ctx.Err()
 }
 
 // misplaced returns an error if the server has finished starting and serves somewhere other than on w.Addr.
@@ -114,7 +123,7 @@ func (w Wait) misplaced(ctx context.Context) error {
 				a.Addr())
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience/5)
+	ctx, cancel := clock.WithTimeout(ctx, patience/5)
 	defer cancel()
 	for _, a := range addrs {
 		if a.Addr().IsUnspecified() {

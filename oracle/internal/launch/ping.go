@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
@@ -23,7 +24,7 @@ const answerTime = 2 * time.Second
 
 // Ask sends one command on a new connection, without the HELLO that client libraries send first.
 func Ask(ctx context.Context, addr netip.AddrPort, args ...string) (resp.Value, error) {
-	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, answerTime))
+	ctx, cancel := clock.WithTimeout(ctx, slowdown.Limit(ctx, answerTime))
 	defer cancel()
 	c, err := resources.Noted((&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", addr.String()))
 	if err != nil {

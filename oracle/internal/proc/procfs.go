@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
@@ -96,7 +97,7 @@ func environment(pid int) string {
 	if text, err := os.ReadFile(path); err != nil || len(text) > 0 {
 		return string(text)
 	}
-	for deadline := time.Now().Add(execTimeout); loading(pid) && time.Now().Before(deadline); {
+	for deadline := clock.In(execTimeout); loading(pid) && !deadline.Passed(); {
 		time.Sleep(time.Millisecond)
 	}
 	text, _ := os.ReadFile(path)
