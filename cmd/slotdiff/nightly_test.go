@@ -42,7 +42,7 @@ func TestNightlyWorkflow(t *testing.T) {
 	}
 	const push = " && git add . && git -c user.name=m -c user.email=m@localhost commit -qm edit && git push -qu origin HEAD"
 	git(maintainer, "git init -q --bare "+remote+" && git clone -q "+remote+" bugs")
-	maintainer.write(t, "bugs/"+secret+"/bug.txt", "bug 1\ntitle: "+secret+"\n")
+	maintainer.write(t, "bugs/"+secret+"/bug.txt", "bug 1\nstatus: open\ntitle: "+secret+"\n")
 	git(maintainer, "cd bugs"+push)
 	night := func(id string) (sum campaign.Summary) {
 		job := filepath.Join(t.TempDir(), "job.md")

@@ -181,6 +181,8 @@ func (s *Summary) incomplete() string {
 		return "it was interrupted; --resume repeats the unfinished episodes"
 	case len(s.Missing) > 0:
 		return "missing shards: " + strings.Join(s.Missing, ", ")
+	case s.Bugs != nil && s.Bugs.Unreadable > 0:
+		return fmt.Sprintf("files of bugs cannot be read, so a bug may be new or back; repair or delete those that %s lists", s.Bugs.Index)
 	case t.Unconfirmed > 0:
 		return fmt.Sprintf("%d differences were seen and not confirmed; run longer, or use --resume", t.Unconfirmed)
 	case nothing != "" && !slices.ContainsFunc(s.Findings, isDifferent): // with --fail-fast, a finding may come before the first comparison

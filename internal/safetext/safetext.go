@@ -22,6 +22,19 @@ var (
 // Line escapes the control characters in s, including line ends, and defuses CI commands. Escaping twice changes nothing more.
 func Line(s string) string { return Defuse(EscapeAll(s)) }
 
+// notText matches bytes that are not UTF-8, as [Line] escapes them and as JSON replaces them.
+var notText = lazyre.New(`(?:\\x[89a-f][0-9a-f]|\x{FFFD})+`)
+
+// Comparable is equal for a text and for what comes back from a file to which it was written with [Line] or as JSON. Bytes that are not UTF-8
+// all count as the same, because JSON does not keep them.
+func Comparable(s string) string {
+	s = strings.TrimSpace(Line(s))
+	if strings.Contains(s, `\x`) || strings.Contains(s, "\uFFFD") {
+		return notText.ReplaceAllString(s, "\uFFFD")
+	}
+	return s
+}
+
 // Lines is [Line] for text whose newlines are kept.
 func Lines(s string) string { return Defuse(Escape(s)) }
 

@@ -62,7 +62,9 @@ type Bug struct {
 	// ID is the name of its folder. See [IsFiled].
 	ID     string
 	Status Status
-	Fuzzer string
+	// lacksStatus is set if its record names no status. Status is then [Open].
+	lacksStatus bool
+	Fuzzer      string
 	// Cause is the key of its finding. Signature identifies a crash, a hang or a broken check. [Bug.IsShownBy] compares them.
 	Cause     string
 	Signature failure.Signature

@@ -22,7 +22,8 @@ const ChecklistID = "known-bad-packets"
 
 // checklist has the result of each known bad packet that has been tried, by the name of its row in the table of known bugs.
 type checklist struct {
-	lines map[string]line
+	// stored has the lines as this process has last read or written them.
+	lines, stored map[string]line
 	// failsNow names the known bad packets whose cases have failed in this campaign, confirmed or not. worse names those whose lines on the checklist
 	// have got worse in this campaign.
 	failsNow, worse []string
@@ -185,6 +186,13 @@ func (c *Collection) storeChecklist() {
 	if e == nil || e.damaged {
 		return
 	}
+	defer c.lockDir()()
+	dir := c.Folder(ChecklistID)
+	if err := c.checklist.catchUp(dir); err != nil {
+		c.noteProblem(err)
+		e.damaged = true
+		return
+	}
 	c.update(e, func(b *Bug) {
 		b.Title = fmt.Sprintf("this build has %d of the %d known bad packets", len(c.checklist.failing()), len(packetCases()))
 		b.Last, b.Page = cmp.Or(c.build, b.Last), nil
@@ -196,7 +204,7 @@ func (c *Collection) storeChecklist() {
 		}
 	})
 	e.Page = c.checklist.page()
-	dir := c.Folder(ChecklistID)
+	c.checklist.stored = maps.Clone(c.checklist.lines)
 	c.err = cmp.Or(c.err, fileutil.Replace(filepath.Join(dir, checklistFile), c.checklist.text()))
 	c.err = cmp.Or(c.err, fileutil.Replace(filepath.Join(dir, PageFile), append(report.BugMarkdown(e.Described()), c.checklist.table()...)))
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -37,6 +38,8 @@ type Collection struct {
 	// be read.
 	joined, problems []string
 	checklist        checklist
+	// holdsDir is set while this process has the lock of dir.
+	holdsDir bool
 	// claimedUnclear has the folders that [Collection.ClaimUnclear] has returned.
 	claimedUnclear []string
 	// avoidance is by fuzzer.
@@ -97,7 +100,7 @@ func (e *entry) reproduces() bool {
 	return e.main().was != Fixed && e.Passes < e.passesNeeded()
 }
 
-// Load opens the collection in a directory, which it creates if necessary. A folder that cannot be read is no error: [News] reports it.
+// Load opens the collection in a directory, which it creates if necessary. A folder that cannot be read is no error: [News] reports it, and no campaign passes with it.
 func Load(dir string) (*Collection, error) {
 	if IsFolder(dir) {
 		return nil, fmt.Errorf("%s is the folder of one bug; name the directory above it", dir)
@@ -108,6 +111,11 @@ func Load(dir string) (*Collection, error) {
 	if _, err := os.ReadDir(dir); err != nil {
 		return nil, err
 	}
+	unlock, err := fileutil.Lock(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	c := read(dir)
 	return c, c.loadSalt()
 }
@@ -115,12 +123,8 @@ func Load(dir string) (*Collection, error) {
 // read returns the collection in a directory, and writes nothing.
 func read(dir string) *Collection {
 	c := &Collection{dir: dir}
-	for _, folder := range Folders(dir) {
-		id := filepath.Base(folder)
+	for _, id := range idsIn(dir) {
 		c.readEntry(id)
-		for _, variant := range Folders(filepath.Join(folder, variantsDir)) {
-			c.readEntry(path.Join(id, variantsDir, filepath.Base(variant)))
-		}
 	}
 	slices.SortStableFunc(c.entries, func(a, b *entry) int { return strings.Compare(a.First, b.First) }) // it begins with the date
 	c.problems = append(c.problems, c.link()...)
@@ -128,10 +132,32 @@ func read(dir string) *Collection {
 	return c
 }
 
+// idsIn returns the ids of the bugs in a directory, and of their variants. It includes the folders that have lost their record.
+func idsIn(dir string) (ids []string) {
+	for _, id := range namesIn(dir, hasBugFiles) {
+		ids = append(ids, id)
+		for _, variant := range namesIn(filepath.Join(dir, id, variantsDir), hasBugFiles) {
+			ids = append(ids, path.Join(id, variantsDir, variant))
+		}
+	}
+	return ids
+}
+
+// noteProblem lists a file that cannot be read, once.
+func (c *Collection) noteProblem(err error) {
+	if !slices.Contains(c.problems, err.Error()) {
+		c.problems = append(c.problems, err.Error())
+	}
+}
+
 func (c *Collection) readEntry(id string) {
+	if dir := c.Folder(id); !IsFolder(dir) {
+		c.noteProblem(cmp.Or(new(Bug).readRecord(dir), fmt.Errorf("%s: the folder is being written", dir)))
+		return
+	}
 	b, err := readFolder(c.Folder(id))
 	if err != nil {
-		c.problems = append(c.problems, err.Error())
+		c.noteProblem(err)
 	}
 	b.ID = id
 	c.entries = append(c.entries, &entry{Bug: b, was: b.Status, damaged: err != nil})
@@ -238,6 +264,7 @@ func (c *Collection) update(e *entry, change func(*Bug)) {
 
 func (c *Collection) store(b, earlier *Bug) {
 	if c.dir != "" {
+		defer c.lockDir()()
 		c.err = cmp.Or(c.err, b.write(c.Folder(b.ID), earlier))
 	}
 }

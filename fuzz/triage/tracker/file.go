@@ -19,9 +19,13 @@ const maxReproducers = 8
 func (c *Collection) File(found *Bug) *Bug {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	defer c.lockDir()()
 	if e := c.first(found.isReductionOf); e != nil {
 		c.update(e, func(b *Bug) { b.adoptReduced(found) })
 		return e.main().Bug
+	}
+	if c.match(found) == nil {
+		c.adoptSame(found)
 	}
 	e := c.match(found)
 	if c.belongsOnChecklist(found, e) {
@@ -119,7 +123,7 @@ func (c *Collection) add(found *Bug) *entry {
 		salt = found.Text
 	}
 	id := cmp.Or(found.ID, found.Row, found.newID(salt))
-	for c.find(id) != nil {
+	for c.isTaken(id) {
 		id = found.newID(append([]byte(id), found.Text...))
 	}
 	return c.insert(id, *found)
@@ -170,6 +174,8 @@ func (b *Bug) adoptReduced(small *Bug) {
 func (c *Collection) Resume(found *Bug) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	defer c.lockDir()()
+	c.adoptSame(found)
 	e := c.first(func(e *entry) bool { return e.ID == found.ID || bytes.Equal(e.Text, found.Text) })
 	if e == nil {
 		c.add(found)

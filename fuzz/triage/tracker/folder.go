@@ -43,13 +43,30 @@ func IsFolder(dir string) bool { return exists(filepath.Join(dir, RecordFile)) }
 
 // Folders returns the bug folders in dir. It returns nil if dir is not a collection.
 func Folders(dir string) (folders []string) {
-	entries, _ := os.ReadDir(dir) // Load reports a directory that cannot be read
-	for _, e := range entries {
-		if folder := filepath.Join(dir, e.Name()); !strings.HasPrefix(e.Name(), ".") && IsFolder(folder) {
-			folders = append(folders, folder)
-		}
+	for _, name := range namesIn(dir, IsFolder) {
+		folders = append(folders, filepath.Join(dir, name))
 	}
 	return folders
+}
+
+// namesIn returns the names of the chosen entries of dir, other than hidden ones.
+func namesIn(dir string, chosen func(path string) bool) (names []string) {
+	entries, _ := os.ReadDir(dir) // Load reports a directory that cannot be read
+	for _, e := range entries {
+		if !strings.HasPrefix(e.Name(), ".") && chosen(filepath.Join(dir, e.Name())) {
+			names = append(names, e.Name())
+		}
+	}
+	return names
+}
+
+// hasBugFiles reports whether a directory is that of a bug, or was until it lost its record, or may be because it cannot be looked into.
+func hasBugFiles(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, RecordFile))
+	if errors.Is(err, fs.ErrPermission) {
+		return filepath.Base(dir) != "lost+found" // a mounted volume has it
+	}
+	return err == nil || ReproducerIn(dir) != "" || exists(filepath.Join(dir, checklistFile))
 }
 
 // Reproducers returns the files of the bug in a folder: its own first, and then those of its variants and its duplicates.
@@ -91,7 +108,24 @@ func readFolder(dir string) (b *Bug, err error) {
 		b = new(Bug)
 		err = cmp.Or(err, b.readRecord(dir))
 	}
-	return b, err
+	if err != nil {
+		return b, err
+	}
+	return b, b.checkComplete(dir)
+}
+
+// checkComplete returns an error if the folder of a bug lacks what a campaign needs to tell whether the bug is new or back.
+func (b *Bug) checkComplete(dir string) error {
+	hadInput := b.Seed != 0 || b.Trigger != nil // a crash in a probe has neither
+	switch {
+	case b.lacksStatus:
+		return fmt.Errorf(`%s: the record has no status; add the line "status: open" or "status: fixed"`, filepath.Join(dir, RecordFile))
+	case !b.hasInput() && hadInput:
+		return fmt.Errorf("%s: the reproducer is missing; restore it, or delete the folder", dir)
+	case b.hasInput() && KindOf(b.Text) == "":
+		return fmt.Errorf("%s: the reproducer is empty or cut short; restore it, or delete the folder", filepath.Join(dir, b.Kind.File()))
+	}
+	return nil
 }
 
 func (b *Bug) readRecord(dir string) error {
@@ -102,6 +136,9 @@ func (b *Bug) readRecord(dir string) error {
 	b.Title = b.ID
 	file := filepath.Join(dir, RecordFile)
 	text, err := readText(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s: the record is missing; restore it, or delete the folder", file)
+	}
 	if err != nil {
 		return err
 	}
@@ -131,15 +168,16 @@ func (b *Bug) Files() []evidence.File {
 // ownFiles names the files that describe a bug's reproducer.
 func (b *Bug) ownFiles() []string { return []string{b.Kind.File(), PageFile, ScriptFile, timelineFile} }
 
-// write brings a bug's folder up to date. earlier is nil for a new bug. Each file is replaced atomically, and the record comes last, so a
-// kill leaves no bug without its reproducer.
+// write brings a bug's folder up to date. earlier is nil for a new bug. A kill leaves no file in part, and no bug without its reproducer
+// or its record.
 func (b *Bug) write(dir string, earlier *Bug) error {
 	if isNew := earlier == nil; isNew == IsFolder(dir) { // meanwhile, another shard has found it or the user has deleted it
 		return nil
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
+	return createFolder(dir, func(dir string) error { return b.writeFiles(dir, earlier) })
+}
+
+func (b *Bug) writeFiles(dir string, earlier *Bug) error {
 	if b.hasInput() && (earlier == nil || !bytes.Equal(earlier.Text, b.Text)) {
 		if err := b.writeReproducer(dir); err != nil {
 			return err

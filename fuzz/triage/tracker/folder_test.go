@@ -33,6 +33,9 @@ func filesIn(t *testing.T, dir string) map[string]string {
 func stored(t *testing.T, record string) string {
 	t.Helper()
 	dir := t.TempDir()
+	if !strings.Contains(record, "status:") {
+		record += "\nstatus: open"
+	}
 	setuptest.Write(t, filepath.Join(dir, "get", Trace.File()), string(crashOn("PING", "GET").Text))
 	setuptest.Write(t, filepath.Join(dir, "get", PageFile), "my own page")
 	setuptest.Write(t, filepath.Join(dir, "get", RecordFile), "bug 1\n"+record+"\nrate: 3 of 3\nsignature: crash in GET\ntrigger: GET\n")

@@ -33,7 +33,11 @@ func (c *Collection) writeIndex() {
 	if c.dir == "" {
 		return
 	}
+	defer c.lockDir()()
+	own := c.entries
+	c.entries = slices.Concat(own, slices.DeleteFunc(c.addedByOthers(), func(e *entry) bool { return e.parent() != "" }))
 	file, text := filepath.Join(c.dir, IndexFile), c.index()
+	c.entries = own
 	old, err := readText(file)
 	if err == nil && (bytes.Equal(old, text) || !bytes.HasPrefix(old, []byte(indexMark))) {
 		return

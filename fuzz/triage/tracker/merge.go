@@ -21,15 +21,19 @@ import (
 func (c *Collection) Merge(dirs ...string) (added int, _ error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	defer c.lockDir()()
+	now := read(c.dir) // another process may have changed it since it was loaded
+	c.entries, c.checklist, c.problems = now.entries, now.checklist, now.problems
 	before := len(Folders(c.dir))
 	for _, dir := range dirs {
 		from := read(dir)
 		c.problems = append(c.problems, from.problems...)
 		c.err = cmp.Or(c.err, copyTree(filepath.Join(c.dir, unclearDir), filepath.Join(dir, unclearDir)))
+		unannounced := c.hasNewsFor(from) || from.hasNewsFor(c)
 		for _, other := range from.entries {
 			c.mergeEntry(other, from.Folder(other.ID))
 		}
-		c.mergeChecklist(&from.checklist)
+		c.mergeChecklist(&from.checklist, unannounced)
 	}
 	c.link()
 	c.writeIndex()
@@ -65,7 +69,7 @@ func (c *Collection) copyEntry(id string, other *entry, folder string) {
 	e := &entry{Bug: new(*other.Bug), damaged: other.damaged}
 	e.ID = id
 	c.entries = append(c.entries, e)
-	c.err = cmp.Or(c.err, copyMissing(c.Folder(id), folder, nil))
+	c.err = cmp.Or(c.err, createFolder(c.Folder(id), func(to string) error { return copyMissing(to, folder, nil) }))
 }
 
 func (b *Bug) mergeRecord(other *Bug) {
@@ -146,20 +150,19 @@ func mergeComments(to, from string) error {
 	return fileutil.Replace(filepath.Join(to, RecordFile), fmt.Appendf(nil, "%s\n%s", bytes.TrimSpace(own), missing))
 }
 
-// copyMissing copies the files that a bug's folder lacks, except for some, and the record last. Variants are merged as records of their own.
+// copyMissing copies the files that a bug's folder lacks, except for some. Variants are merged as records of their own.
 func copyMissing(to, from string, skipped []string) error {
 	var names []string
 	err := fs.WalkDir(os.DirFS(from), ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && name == variantsDir && d.IsDir() {
 			return fs.SkipDir
 		}
-		wanted := name != RecordFile && !slices.Contains(skipped, name)
-		if err == nil && d.Type().IsRegular() && wanted {
+		if err == nil && d.Type().IsRegular() && !slices.Contains(skipped, name) {
 			names = append(names, name)
 		}
 		return err
 	})
-	for _, name := range append(names, RecordFile) {
+	for _, name := range names {
 		if err == nil {
 			err = copyIfMissing(filepath.Join(to, name), filepath.Join(from, name))
 		}

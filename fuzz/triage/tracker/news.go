@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
+	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // News is a campaign's report on a stored collection.
@@ -120,8 +123,10 @@ const saltFile = ".salt"
 
 func (c *Collection) loadSalt() (err error) {
 	file := filepath.Join(c.dir, saltFile)
-	if err = writeIfMissing(file, []byte(rand.Text()+"\n")); err == nil {
-		c.salt, err = readText(file)
+	c.salt, err = readText(file)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(c.salt) == 0 {
+		c.salt = []byte(rand.Text() + "\n")
+		return fileutil.Replace(file, c.salt)
 	}
 	return err
 }

@@ -16,7 +16,7 @@ import (
 // formatLine is the first line of a record that is not a comment. Format 1 has fewer fields, and becomes format 2 when it is next changed.
 const formatLine = "bug 2"
 
-var knownFormat = lazyre.New(`^\s*bug\s+[12]\s*$`)
+var knownFormat = lazyre.New(`(?i)^\s*bug\s+[12]\s*$`)
 
 // field is a line of a record, "name: value".
 type field struct {
@@ -26,6 +26,9 @@ type field struct {
 
 func textField[S ~string](name string, to *S, allowed ...S) field {
 	return field{name, safetext.Line(string(*to)), func(value string) error {
+		if allowed != nil {
+			value = asWord(value)
+		}
 		if allowed != nil && !slices.Contains(allowed, S(value)) {
 			return fmt.Errorf("want one of %q", allowed)
 		}
@@ -34,18 +37,21 @@ func textField[S ~string](name string, to *S, allowed ...S) field {
 	}}
 }
 
+// asWord returns a value that is one of a few words, without the capitals, the quotes or the full stop that a person may have typed.
+func asWord(value string) string { return strings.ToLower(strings.Trim(value, "\"'`. \t")) }
+
 func (b *Bug) fields() []field {
 	reduced := AnswerOf(b.Reduced)
 	return []field{
 		textField("title", &b.Title),
 		b.statusField(),
-		textField("duplicate of", &b.DuplicateOf),
+		{"duplicate of", safetext.Line(b.DuplicateOf), b.setDuplicateOf},
 		textField("note", &b.Note),
 		textField("known as", &b.Row),
 		{"rate", fmt.Sprintf("%d of %d", b.Hits, b.Runs), b.setRate},
 		b.passesField(),
 		{"reduced", string(reduced), func(value string) error {
-			b.Reduced = Answer(value) == Yes
+			b.Reduced = Answer(asWord(value)) == Yes
 			return textField("", &reduced, Yes, No).set(value)
 		}},
 		textField("inherited", &b.Inherited, Yes, No, Unknown),
@@ -84,6 +90,14 @@ func (b *Bug) statusField() field {
 		}
 		return err
 	}}
+}
+
+func (b *Bug) setDuplicateOf(value string) error {
+	b.DuplicateOf = strings.TrimSuffix(value, "/") // a shell completes the name of a folder that way
+	if asWord(value) == keptApart {
+		b.DuplicateOf = keptApart
+	}
+	return nil
 }
 
 func (b *Bug) passesField() field {
@@ -140,6 +154,7 @@ func (b *Bug) parseRecord(file string, text []byte) (first error) {
 		}
 	}
 	b.upgrade()
+	b.lacksStatus = !seen["status"]
 	if !begun && first == nil {
 		return fmt.Errorf("%s: the record is empty; it begins with the line %q", file, formatLine)
 	}

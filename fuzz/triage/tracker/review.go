@@ -63,7 +63,7 @@ func (c *Collection) Review(ctx context.Context, replayer Replayer) {
 func (c *Collection) prepare(ctx context.Context, replayer Replayer, e *entry) bool {
 	b, err := replayer.Read(ctx, filepath.Join(c.Folder(e.ID), e.Kind.File()), e.Bug)
 	if err != nil {
-		c.problems = append(c.problems, err.Error())
+		c.noteProblem(err)
 		return false
 	}
 	e.Bug = b
@@ -223,6 +223,7 @@ func (c *Collection) joinDuplicates() {
 
 // moveToVariants makes a bug that has never been announced a variant of another, and reports whether that was possible.
 func (c *Collection) moveToVariants(e, main *entry) bool {
+	defer c.lockDir()()
 	id := variantID(main.ID, e.Bug)
 	if len(c.family(e)) > 1 || os.MkdirAll(filepath.Dir(c.Folder(id)), 0o755) != nil || os.Rename(c.Folder(e.ID), c.Folder(id)) != nil {
 		return false

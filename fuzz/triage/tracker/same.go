@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // This file has the one rule of identity.
@@ -38,15 +39,15 @@ func failsAlike(known, found *Bug) bool {
 	case known.Signature.HasStack() || found.Signature.HasStack():
 		return known.HasStackOf(found.Signature)
 	case known.Kind != Case && record.CheckOf(known.Signature).IsRule():
-		return known.Signature == found.Signature
+		return known.Signature.Matches(found.Signature)
 	case known.Kind != found.Kind:
 		return false
 	case bytes.Equal(known.Text, found.Text):
 		return known.check() == found.check()
 	case known.IsSmall() != found.IsSmall(): // the guilty command of one is not known yet
-		return known.Kind == Case && known.symptom() == found.symptom() && known.culprit() == found.culprit() // a case ends at it
+		return known.Kind == Case && known.symptom() == found.symptom() && known.hasCulpritOf(found) // a case ends at it
 	}
-	return known.generalSymptom() == found.generalSymptom() && (!known.IsSmall() || known.culprit() == found.culprit())
+	return known.generalSymptom() == found.generalSymptom() && (!known.IsSmall() || known.hasCulpritOf(found))
 }
 
 // HasStackOf reports whether a failure has the stack of a known bug.
@@ -73,6 +74,10 @@ func (b *Bug) culprit() string {
 	return subject.WithoutOptions(b.Trigger[len(b.Trigger)-1])
 }
 
+func (b *Bug) hasCulpritOf(other *Bug) bool {
+	return safetext.Comparable(b.culprit()) == safetext.Comparable(other.culprit())
+}
+
 // typeOfKey ends a symptom such as "a replica differs from its master in the expiry time of a list".
 var typeOfKey = lazyre.New(` of a \S+$`)
 
@@ -87,11 +92,11 @@ func (b *Bug) generalSymptom() string {
 // symptom describes how a bug manifests, regardless of its trigger. It is empty if that was not saved.
 func (b *Bug) symptom() string {
 	if b.Signature.HasStack() || b.Kind == Trace || b.Cause == "" {
-		return b.Signature.Place()
+		return safetext.Comparable(b.Signature.Place())
 	}
 	key := causekey.Parse(b.Cause)
 	key.After = ""
-	return key.String()
+	return safetext.Comparable(key.String())
 }
 
 // check names the check that a failure breaks. The symptom of a trace begins with it.

@@ -101,8 +101,8 @@ func TestBadRecordNamesItsLine(t *testing.T) {
 		"bug 1\n\nrate: 4 of 3":   "bug.txt:3: ",
 		"bug 1\n<<<<<<< HEAD":     "no such field",
 		"bug 1\nnote: a\nnote: b": "given twice",
-		"bug 2\nduplicate of: b":  "in a circle",
-		"bug 2\nduplicate of: c":  "a missing folder",
+		"bug 2\nstatus: duplicate\nduplicate of: b": "in a circle",
+		"bug 2\nstatus: duplicate\nduplicate of: c": "a missing folder",
 	} {
 		dir := t.TempDir()
 		setuptest.Write(t, filepath.Join(dir, "b", RecordFile), text)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 )
@@ -168,9 +169,12 @@ func (s Signature) Key() string { return crash.KeyOf(s.Place()) }
 // Matches is [Signature.SamePlace] for a signature from a file. An assertion that was saved or reported without frames matches any stack.
 // A panic matches itself under either name of the server.
 func (s Signature) Matches(other Signature) bool {
-	s, other = s.underOneName(), other.underOneName()
+	s, other = s.asStored().underOneName(), other.asStored().underOneName()
 	return s.SamePlace(other) || s.Refines(other) || other.Refines(s)
 }
+
+// asStored leaves out what a file does not keep of a server's message, such as bytes that are not UTF-8.
+func (s Signature) asStored() Signature { return Signature(safetext.Comparable(string(s))) }
 
 // forkName matches the name that Valkey replaces by "Redis" in its messages while extended-redis-compatibility is on.
 var forkName = lazyre.New(`\bValkey\b`)
