@@ -55,7 +55,7 @@ func Short(ctx context.Context) *Shortage {
 }
 
 // Note returns err, which may be nil. If it shows a shortage, the contexts of [Watch] have ended by then, so that whoever gets the error
-// takes it for the effect of an interruption. It is for every call that makes a socket, a pipe or a process, or opens a server's file.
+// takes it for the effect of an interruption. It is for every call that makes a socket, a pipe or a process, or opens or writes a server's file.
 func Note(err error) error {
 	if s := ShortageIn(err); s != nil {
 		for _, cancel := range watchers.Range {
@@ -86,7 +86,7 @@ func ShortageIn(err error) *Shortage {
 	case noLocalPort(err):
 		return &Shortage{"local ports", "widen their range (net.ipv4.ip_local_port_range)", err}
 	}
-	return nil
+	return diskShortage(err)
 }
 
 // noLocalPort reports whether the kernel found no port to assign. With IPv6, a dial fails in the same way on a host that lacks it.

@@ -30,6 +30,6 @@ func (n *node) LimitFiles(size int64) error {
 	if n.d.custom() && len(processes) > 1 {
 		return fmt.Errorf("%w: SIGXFSZ would kill a server that is not the first process of its container", errors.ErrUnsupported)
 	}
-	n.limited = true
+	n.Limited.Store(true)
 	return launch.LimitFiles(processes, size)
 }

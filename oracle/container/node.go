@@ -25,9 +25,7 @@ type node struct {
 	borrowedPorts bool // the caller owns the ports, and may give them to another server
 	box           *box // written only by start
 
-	// limited is set once LimitFiles has changed the process, which the next node must not inherit. It is guarded by Ops.
-	limited bool
-	paused  bool // guarded by Ops
+	paused bool // guarded by Ops
 
 	mu      sync.Mutex
 	wanted  bool            // the server was stopped on purpose
@@ -142,7 +140,7 @@ func (n *node) verify(ctx context.Context) error {
 	}
 	if err := await(ctx); err != nil {
 		if errors.Is(err, launch.ErrEnded) {
-			err = oracle.NewExitError(n.Name(), n.box.exitStatus(), log())
+			err = n.exitError(log())
 		}
 		return fail("wait for readiness", err)
 	}
@@ -203,6 +201,13 @@ func (n *node) Err() error {
 	if !n.d.custom() {
 		log += n.box.tail(started)()
 	}
+	return n.exitError(log)
+}
+
+// exitError describes an exit that nobody has asked for, once it is known whether the disk is to blame.
+func (n *node) exitError(log string) error {
+	n.CheckComplaint([]byte(log))
+	n.CheckDisk()
 	return oracle.NewExitError(n.Name(), n.box.exitStatus(), log)
 }
 
@@ -294,7 +299,10 @@ func (n *node) stop(reuse bool) error {
 	}
 	n.Stopped.Store(true)
 	n.mu.Unlock()
-	reuse = reuse && n.TLS == nil && !n.d.custom() && !n.paused && !n.borrowedPorts && !n.limited && n.d.nodes.Closing.Err() == nil
+	n.CheckComplaint([]byte(n.lastLog))
+	n.CheckDisk()
+	// The next node must not inherit a limit on files.
+	reuse = reuse && n.TLS == nil && !n.d.custom() && !n.paused && !n.borrowedPorts && !n.Limited.Load() && n.d.nodes.Closing.Err() == nil
 	var err error
 	switch {
 	case n.box == nil:

@@ -22,6 +22,7 @@ var ignoreFileLimitSignal = sync.OnceFunc(func() { signal.Ignore(syscall.SIGXFSZ
 func (n *node) LimitFiles(size int64) error {
 	n.Ops.Lock()
 	defer n.Ops.Unlock()
+	n.Limited.Store(true)
 	switch inc := n.current(); {
 	case inc.host != nil:
 		return errors.New("the node shares its process with others")

@@ -168,6 +168,7 @@ func (inc *incarnation) runsDetached() bool {
 // finish records an incarnation's exit and closes done.
 func (inc *incarnation) finish(status string) {
 	inc.ended.Do(func() {
+		inc.node.CheckDisk()
 		inc.mu.Lock()
 		if !inc.wanted && !inc.asked {
 			inc.err = oracle.NewExitError(inc.node.Name(), status, strings.ReplaceAll(inc.log(), inc.node.Dir(), "{dir}"))

@@ -51,7 +51,11 @@ func (n *node) NextReport() *crash.Report { return n.current().reports.Next() }
 // newIncarnation prepares a run of the node's server in the process cmd. Its log begins at the current end of the node's log.
 func (n *node) newIncarnation(cmd *exec.Cmd) *incarnation {
 	inc := &incarnation{node: n, mark: n.log.Mark(), cmd: cmd, ready: make(chan struct{}), done: make(chan struct{})}
-	inc.onLog = n.log.Listen(readyLine, inc.ready)
+	appendLog := n.log.Listen(readyLine, inc.ready)
+	inc.onLog = func(p []byte) {
+		n.CheckComplaint(p)
+		appendLog(p)
+	}
 	tail := n.log.Tail(inc.mark)
 	inc.reports = crash.NewWatcher(func() string {
 		inc.out.catchUp()

@@ -82,7 +82,7 @@ func (n *Node) WriteFile(name string, data []byte) error {
 		return err
 	}
 	if err := os.WriteFile(path, data, 0o600); err != nil || filepath.Ext(name) != ".so" {
-		return err
+		return resources.Note(err)
 	}
 	return os.Chmod(path, 0o700) // Redis loads only executable modules
 }
@@ -98,7 +98,7 @@ func (n *Node) Obstruct(name string, on bool) error {
 	aside := path + ".obstructed"
 	if on {
 		if err := os.Mkdir(aside, 0o700); err != nil {
-			return err
+			return resources.Note(err)
 		}
 		if err := os.Rename(path, filepath.Join(aside, kept)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

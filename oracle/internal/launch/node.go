@@ -89,11 +89,13 @@ type Node struct {
 	TLS        *transport.TLS // nil if the node speaks plain text
 	Ops        sync.Mutex     // serializes the start, Kill, Restart, Pause, Resume and Stop
 	Stopped    atomic.Bool
+	Limited    atomic.Bool // slotdiff has made the server's writes fail, with oracle.Disk.LimitFiles
 
 	group           *Group
 	name, dir, conf string
 	spare           *oracle.Port // an extra bus port if the case asks for one, or nil
 	release         func()
+	complained      atomic.Bool // the server has logged that its disk is full
 }
 
 // Name implements oracle.Node.
