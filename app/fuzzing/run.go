@@ -97,19 +97,11 @@ func (c selected) recordFailure(engine string, err error) error {
 }
 
 // save is the fourth phase. It stores the judge's rulings for later campaigns: new differences in the baseline (--update-baseline) or in fixtures/versions
-// (--learn), and unclear findings in the collection of bugs.
+// (--learn).
 func save(r *opened, sum *campaign.Summary) error {
-	var unsaved error
-	if r.setup != nil { // each fuzzer of a combined campaign has already saved its differences
-		unsaved = r.saveDifferences(sum)
+	if r.setup == nil { // each fuzzer of a combined campaign has already saved its differences
+		return nil
 	}
-	if !r.concludes() {
-		return unsaved
-	}
-	return errors.Join(unsaved, exit.Prefixed("--bugs", r.bugs.KeepUnclear(sum)))
-}
-
-func (r *opened) saveDifferences(sum *campaign.Summary) error {
 	note, err := r.setup.Baseline.WriteFindings()
 	if r.Learn {
 		var file string

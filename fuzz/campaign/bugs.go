@@ -79,7 +79,7 @@ func (r *runner) retryUnclear(p phases) {
 		defer r.mu.Unlock()
 		r.state.Totals.Ruled.Merge(ruled)
 	}
-	count(triage.RetryUnclear(p.allSearches, r.tri, &r.entries, func(c triage.Candidate, filed func()) {
+	others, err := triage.RetryUnclear(p.allSearches, r.tri, &r.entries, func(c triage.Candidate, filed func()) {
 		r.source.Submit(p.confirming, p.allSearches, c, func(known bool, err error) {
 			if err != nil {
 				r.fail(err)
@@ -90,7 +90,11 @@ func (r *runner) retryUnclear(p phases) {
 			}
 			filed()
 		})
-	}))
+	})
+	count(others)
+	if err != nil {
+		r.fail(err)
+	}
 }
 
 // stillOpen says which waiting failures the campaign has left without an outcome, or is empty. The name of a folder says where a server has failed,

@@ -81,6 +81,7 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	defer r.log.Close()
 	defer r.decide()
 	defer r.complete()
+	defer r.tri.StoreFailures()()
 	plan := r.timetable(ctx)
 	queue := triage.NewQueue()
 	if opts.Turn != nil {

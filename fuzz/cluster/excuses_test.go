@@ -5,7 +5,6 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os/exec"
@@ -349,7 +348,7 @@ func (r *redis) campaign(t *testing.T, dir string, s scene, text string, kind re
 	}
 	sum, err := campaign.Run(t.Context(), counted, opts)
 	must(err)
-	must(errors.Join(collection.KeepUnclear(sum), collection.Reported()))
+	must(collection.Reported())
 	if update {
 		_, err = env.Baseline.WriteFindings()
 		must(err)

@@ -2,7 +2,6 @@ package swarm
 
 import (
 	"bytes"
-	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -40,12 +39,7 @@ func nightOf(t *testing.T, dir string, seed uint64, e *Engine, only *trace.Trace
 			o.Execs = 1
 		}
 	})
-	for _, g := range sum.Findings {
-		if g.Outcome().Waits() {
-			err = errors.Join(err, e.env.Bugs.KeepUnclear(filepath.Base(sum.Dir), g.Dir))
-		}
-	}
-	if err := errors.Join(err, e.env.Bugs.Reported()); err != nil {
+	if err := e.env.Bugs.Reported(); err != nil {
 		t.Fatal(err)
 	}
 	return sum

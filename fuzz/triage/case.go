@@ -90,7 +90,7 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Finding, err erro
 	}
 	for _, ca := range causes {
 		f := &caseCause{cause: ca, candidate: c, original: original, result: res, alone: alone, runCauses: causes}
-		g, err := t.tryOrCount("key "+ca.Key(), Candidate{Episode: c.Episode, waited: c.waited}, func() (*Finding, error) { return t.addFinding(ctx, f) })
+		g, err := t.tryOrCount("key "+ca.Key(), Candidate{Episode: c.Episode, rerun: c.rerun}, func() (*Finding, error) { return t.addFinding(ctx, f) })
 		if err != nil {
 			return nil, err
 		}

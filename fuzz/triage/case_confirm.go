@@ -79,7 +79,7 @@ func (t *Triage) confirmCase(ctx context.Context, f caseCause, end, seen bool) c
 		o.Seen.Hit = true
 	}
 	if seen && !f.minimal {
-		o.Waited = f.candidate.waited
+		o.Waited = t.waitedForCase(&f)
 	}
 	out := f
 	trial := t.try(ctx, &out, in, o, c.plan.Policy(t.opts.Times))
@@ -312,6 +312,9 @@ func (t *Triage) askOnce(ctx context.Context, f *caseCause) error {
 		*f = t.confirmCase(ctx, *f, true, true)
 	case t.planFor(confirm.NewCase, classOfKind(f.cause.Kind)).RechecksMissed && t.hasOccurred(f): // so far it has only had the reruns that a difference gets
 		*f = t.confirmCase(ctx, *f, true, false)
+		fallthrough
+	default:
+		f.tally = f.tally.After(t.waitedForCase(f))
 	}
 	return nil
 }

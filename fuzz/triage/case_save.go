@@ -141,24 +141,7 @@ func (t *Triage) saveOnce(ctx context.Context, f *caseCause) (*Finding, error) {
 		f.result = &verdict.Result{Scenario: h.Scenario, Contract: h.Contract, Mode: mode, Seed: c.Seed, Started: time.Now()}
 		judge.Conclude(f.result, outcome.Policy{})
 	}
-	note, _, _ := strings.Cut(c.Note, "\n")
-	core := strings.TrimPrefix(cmp.Or(c.Key, safetext.Fold(note)), string(c.Kind)+" ")
-	if t.opts.Oracle == t.opts.Target { // in a control run, every failure is the reference's
-		c.Kind = cmp.Or(map[cause.Kind]cause.Kind{causekey.TargetCrash: causekey.OracleCrash, causekey.TargetHang: causekey.OracleHang}[c.Kind], c.Kind)
-	}
-	f.cause.Cause = cause.Cause{Kind: c.Kind, Core: core, Title: note}
-	if c.Kind == causekey.TargetCrash || c.Kind == causekey.OracleCrash {
-		f.cause.Core = cmp.Or(cause.Crash(c.Log), f.cause.Core)
-	}
-	if c.Report != "" {
-		f.cause.Core = logged + c.Report
-		f.cause.parts = t.partsOf(f.cause.Cause)
-	}
-	if c.Kind != causekey.Divergence {
-		_, detail, _ := strings.Cut(note, " ") // a note begins with the side
-		f.cause.fault = &verdict.Fault{Kind: faultKinds[c.Kind], Detail: detail, Timing: c.Late, Report: c.Report}
-		f.cause.signature = failure.Of(f.cause.fault, c.Log)
-	}
+	f.cause = t.causeSeen(c)
 	switch failed, ok := cause.HarnessFailed(f.result); {
 	case f.tally.OutOfTime || c.settled() || c.onBoth():
 	case ok:
@@ -175,6 +158,29 @@ func (t *Triage) saveOnce(ctx context.Context, f *caseCause) (*Finding, error) {
 		f.cause.Title = strings.TrimSuffix(f.cause.Title, notReproduced)
 	}
 	return t.save(ctx, f)
+}
+
+// causeSeen names what an engine has seen, without a run of its case.
+func (t *Triage) causeSeen(c Candidate) (n named) {
+	note, _, _ := strings.Cut(c.Note, "\n")
+	core := strings.TrimPrefix(cmp.Or(c.Key, safetext.Fold(note)), string(c.Kind)+" ")
+	if t.opts.Oracle == t.opts.Target { // in a control run, every failure is the reference's
+		c.Kind = cmp.Or(map[cause.Kind]cause.Kind{causekey.TargetCrash: causekey.OracleCrash, causekey.TargetHang: causekey.OracleHang}[c.Kind], c.Kind)
+	}
+	n.Cause = cause.Cause{Kind: c.Kind, Core: core, Title: note}
+	if c.Kind == causekey.TargetCrash || c.Kind == causekey.OracleCrash {
+		n.Core = cmp.Or(cause.Crash(c.Log), n.Core)
+	}
+	if c.Report != "" {
+		n.Core = logged + c.Report
+		n.parts = t.partsOf(n.Cause)
+	}
+	if c.Kind != causekey.Divergence {
+		_, detail, _ := strings.Cut(note, " ") // a note begins with the side
+		n.fault = &verdict.Fault{Kind: faultKinds[c.Kind], Detail: detail, Timing: c.Late, Report: c.Report}
+		n.signature = failure.Of(n.fault, c.Log)
+	}
+	return n
 }
 
 const notReproduced = " (it did not reproduce)"

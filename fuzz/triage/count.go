@@ -95,7 +95,7 @@ func (t *Triage) worthTrying(g *Finding, n int, c Candidate) bool {
 	case ruling == judge.Noise || ruling == judge.Inherited || fixedInTarget:
 		return true
 	case ruling == judge.Unconfirmed:
-		return (doubled || c.waited.Hits > 0) && t.running.Err() == nil
+		return (doubled || c.rerun != nil) && t.running.Err() == nil
 	}
 	powerOfFour := doubled && bits.TrailingZeros(uint(n))%2 == 0
 	return powerOfFour && !c.Again && reducible

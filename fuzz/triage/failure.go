@@ -71,7 +71,11 @@ func (j *job) stray(ctx context.Context, f *subject.Failure) {
 // branch triages f, a further failure that has come up during this job, in a goroutine of its own.
 func (j *job) branch(ctx context.Context, f *subject.Failure) {
 	next := j.sighted(f)
-	j.others.Go(func() { next.triage(ctx, f) })
+	ruled := j.storeCandidate(Candidate{Failure: f})
+	j.others.Go(func() {
+		next.triage(ctx, f)
+		ruled()
+	})
 }
 
 func isSeparable(f *subject.Failure) bool {

@@ -90,6 +90,7 @@ func (j traceRules) prove(ctx context.Context, f *subject.Failure) proof {
 	if j.situationOf(f).Plan().RealTimeFirst && !j.isOnlyListed(f) {
 		f = cmp.Or(j.hangInRealTime(ctx, f), f)
 	}
+	j.onTrial = f
 	p := j.confirm(ctx, f, false)
 	if hints, ok := f.Evidence.(subject.Hints); ok && !p.reproduced() && !p.asSeen {
 		for _, other := range hints.Alternatives() {
@@ -186,8 +187,8 @@ func (j *job) observationOf(f *subject.Failure, reduced bool) judge.Observation 
 		o.Reduced, o.Fuzzed = reduced, reduced && f.Kind.IsFatal()
 		o.ByStack = j.reference == refkind.OtherBuild && j.bugs.IsStored()
 	}
-	if f == j.origin.Failure {
-		o.Waited = j.origin.waited
+	if f == j.onTrial && !f.Cause.Kind.OfOracle() {
+		o.Waited = j.waitedFor(j.origin, &tracker.Bug{Cause: f.Cause.Key(), Signature: f.Signature}, false)
 	}
 	if f.Shared != "" {
 		o.Seen.Reference, o.Reduced = judge.Shown{Failure: f.Shared, Step: f.Step}, true

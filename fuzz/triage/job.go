@@ -43,6 +43,8 @@ type job struct {
 	search context.Context
 	// nth says that this is the nth failure with its signature in the campaign. It is zero for a stored reproducer.
 	nth int
+	// onTrial is the failure as it was seen, once its trial has begun. Only that one is a sighting; the stages of its reduction are not.
+	onTrial *subject.Failure
 	// screened are the known bugs that the failure has been compared with. likely is set if the failure needs the trigger of one of them, and so is
 	// probably that bug.
 	screened []*tracker.Bug

@@ -88,6 +88,9 @@ func (t *Triage) publish(full Finding, c cause.Cause, res *verdict.Result, files
 		if err == nil {
 			err = t.writeFolder(&full, content)
 		}
+		if err == nil && full.Outcome().Waits() {
+			err = t.bugs.KeepUnclear(full.Dir, full.Signature != "")
+		}
 		if err != nil {
 			return nil, false, err
 		}

@@ -65,9 +65,16 @@ func sourceIn(ctx context.Context) *Source {
 // Submit counts a candidate as a hit of an earlier finding or a known bug, or else queues it. The context search ends when the campaign stops
 // searching. filed is called once, when triage has finished with the candidate; known is set for a hit of a known bug, which has no group.
 func (s *Source) Submit(ctx, search context.Context, c Candidate, filed func(known bool, err error)) {
+	ruled := s.triage.storeCandidate(c)
+	finish := func(known bool, err error) {
+		if err == nil {
+			ruled()
+		}
+		filed(known, err)
+	}
 	known, screenErr := s.triage.Screen(ctx, search, &c)
 	if known || s.triage.Count(c) {
-		filed(known, screenErr)
+		finish(known, screenErr)
 		return
 	}
 	t := &task{source: s, key: c.Text(), inherited: c.Inherited() != "", severity: c.Severity()}
@@ -78,7 +85,7 @@ func (s *Source) Submit(ctx, search context.Context, c Candidate, filed func(kno
 	t.run = func(backlog int) {
 		s.triage.LimitReductions(s.reductionBudget(backlog))
 		g, err := s.triage.Add(ctx, c)
-		filed(g == nil && err == nil, cmp.Or(screenErr, err))
+		finish(g == nil && err == nil, cmp.Or(screenErr, err))
 	}
 	s.queue.add(t)
 	if s.limits.Serial {

@@ -2,6 +2,7 @@ package triage
 
 import (
 	"cmp"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -92,6 +93,7 @@ func (t *Triage) track(g *Finding, found *tracker.Bug) []evidence.File {
 	}
 	if counts {
 		g.BugID = found.ID
+		t.settleSightings(g)
 	}
 	if !t.opts.Bugs.IsStored() {
 		found.Status = ""
@@ -151,12 +153,16 @@ func (t *Triage) withTrigger(b *tracker.Bug) *tracker.Bug {
 	return b
 }
 
-// resume adds the bug of a restored finding to the collection. It skips a folder that cannot be read.
+// resume adds a restored finding to the collection, as a bug or as a waiting failure. It skips a folder that cannot be read.
 func (t *Triage) resume(g *Finding) {
+	folder := filepath.Join(t.opts.Dir, filepath.Base(g.Dir))
+	if _, err := os.Stat(folder); err == nil && g.Dir != "" && g.Outcome().Waits() {
+		_ = t.bugs.ResumeUnclear(folder) // the collection reports the error at the end
+	}
 	if t.opts.Bugs == nil || !t.counts(g) && !g.Ruling.IsInherited() {
 		return
 	}
-	b, err := tracker.ReadFile(tracker.ReproducerIn(filepath.Join(t.opts.Dir, filepath.Base(g.Dir))))
+	b, err := tracker.ReadFile(tracker.ReproducerIn(folder))
 	if err != nil {
 		return
 	}

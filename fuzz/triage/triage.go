@@ -91,8 +91,8 @@ type Candidate struct {
 	judged *judged
 	// seenOnce is set, by [SeenOnce], if no rerun of the engine's stream has shown the difference.
 	seenOnce bool
-	// waited counts the earlier runs of a failure that an earlier campaign could not confirm, and has left for this one. [RetryUnclear] sets it.
-	waited register.Counts
+	// rerun is nil unless [RetryUnclear] has seen a waiting failure again.
+	rerun *rerunOf
 }
 
 // SmallBudget bounds the reduction of a case that is small.
@@ -162,6 +162,7 @@ type Triage struct {
 	register   register.Register
 	bugs       *tracker.Collection // Options.Bugs, or an in-memory collection
 	failures   failures
+	stored     storedRows
 
 	mu     sync.Mutex
 	groups []*Finding

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage/confirm"
+	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/judge"
@@ -53,7 +54,9 @@ func (t *Triage) tryStray(row register.Row) judge.Trial {
 	if plan.Reruns == confirm.Both && CanAsk(t.opts.Oracle, t.opts.Target) {
 		builds.Reference = t.opts.Oracle
 	}
-	return judge.TryRow(t.running, builds, row, plan.Policy(t.opts.Times))
+	trial := judge.TryRow(t.running, builds, row, plan.Policy(t.opts.Times))
+	trial.Tally = trial.After(t.waitedFor(Candidate{}, &tracker.Bug{Signature: row.Signature}, false))
+	return trial
 }
 
 // needsTrial reports whether a failure from the run's register of failures could add anything to the result. A server's refusal to start matters only

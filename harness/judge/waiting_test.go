@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
@@ -40,6 +41,29 @@ func TestHowAWaitEnds(t *testing.T) {
 	} {
 		if got := w.Outcome(); got != want {
 			t.Errorf("%+v: %s, want %s", w, got, want)
+		}
+	}
+}
+
+func TestWhichSightingsConfirmWithoutARerun(t *testing.T) {
+	const check = failure.Signature("invariant replies differ")
+	tried, untried := Sighting{Runs: 9}, Sighting{Untried: true}
+	for name, row := range map[string]struct {
+		signature failure.Signature
+		own       Sighting
+		others    []Sighting
+		want      bool
+		outcome   outcome.Outcome
+	}{
+		"one":                          {check, tried, nil, false, ""},
+		"two":                          {check, tried, []Sighting{untried}, true, ""},
+		"a crash of a killed campaign": {failure.Crash("in f"), Sighting{Untried: true, Fatal: true}, nil, true, outcome.Unasked},
+		"the reference has had it":     {check, tried, []Sighting{{OnReference: true}}, false, ""},
+		"two silent servers":           {failure.Hang, tried, []Sighting{tried}, false, ""},
+		"two slow measurements":        {check, Sighting{Hits: 1, Runs: 9}, []Sighting{{Hits: 2, Runs: 9}}, false, ""},
+	} {
+		if tally, o, ok := BySightings(row.signature, row.own, row.others, true); ok != row.want || o != row.outcome || ok != (tally.Ruling == Confirmed) {
+			t.Errorf("%s: %+v, %q, %v", name, tally, o, ok)
 		}
 	}
 }

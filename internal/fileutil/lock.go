@@ -31,7 +31,10 @@ func Lock(dir string) (unlock func(), err error) {
 		f.Close()
 		return nil, &fs.PathError{Op: "lock", Path: dir, Err: err}
 	}
-	return func() { f.Close() }, nil
+	return func() {
+		_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN) // a child that is being started may still have a copy of the descriptor
+		f.Close()
+	}, nil
 }
 
 // LockFile is [Lock] for the directory in which [Rewrite] replaces a file, so every link to the file leads to the same lock. The file need not exist.
@@ -41,4 +44,14 @@ func LockFile(file string) (unlock func(), err error) {
 	}
 	dir, _ := filepath.Split(file)
 	return Lock(cmp.Or(dir, "."))
+}
+
+// IsLocked reports whether any process or goroutine holds the [Lock] of a directory.
+func IsLocked(dir string) bool {
+	f, err := os.Open(dir)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) == syscall.EWOULDBLOCK
 }

@@ -50,7 +50,7 @@ func nightWith(t *testing.T, dir string, reference, target *faketest.Driver, met
 	o := options(t, out)
 	o.Execs, o.Triage = 1, triage.Options{Oracle: reference, Target: target, ReferenceKind: refkind.OtherBuild, Bugs: bugs.ForCampaign()}
 	sum := run(t, found, o)
-	if err := errors.Join(bugs.KeepUnclear(sum), sum.OmitShipped(), bugs.Reported()); err != nil {
+	if err := errors.Join(sum.OmitShipped(), bugs.Reported()); err != nil {
 		t.Fatal(err)
 	}
 	return sum, out.String()

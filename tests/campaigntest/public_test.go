@@ -93,8 +93,8 @@ func TestWithheldUnclearFailureIsKept(t *testing.T) {
 	o := options(t, out)
 	o.Execs, o.Triage = 1, triage.Options{Oracle: dyingOf(), Target: dyingOf(), ReferenceKind: refkind.OtherBuild, Bugs: collection.ForCampaign()}
 	sum := run(t, &marking{fake{t: t}, causekey.TargetCrash}, o)
-	again := collection.ForCampaign().KeepUnclear("another shard", sum.Findings[0].Dir)
-	if err := errors.Join(again, collection.KeepUnclear(sum), sum.OmitShipped()); err != nil || sum.ExitCode != outcome.ExitOK {
+	again := collection.ForCampaign().ResumeUnclear(sum.Findings[0].Dir)
+	if err := errors.Join(again, sum.OmitShipped()); err != nil || sum.ExitCode != outcome.ExitOK {
 		t.Fatalf("exit code %d, %v\n%s", sum.ExitCode, err, out)
 	}
 	if kept, _ := filepath.Glob(filepath.Join(dir, ".unclear", "*", "*")); len(kept) != 1 {

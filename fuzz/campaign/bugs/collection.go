@@ -3,10 +3,8 @@ package bugs
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 )
@@ -31,16 +29,6 @@ func Load(dir string, failuresOnly bool, replay func(file string) string) (*Coll
 
 // ForCampaign returns the value for the Bugs fields of a campaign.
 func (c *Collection) ForCampaign() *tracker.Collection { return c.bugs }
-
-// KeepUnclear saves the evidence of a campaign's unconfirmed failures. It must precede [campaign.Summary.OmitShipped], which deletes that.
-func (c *Collection) KeepUnclear(sum *campaign.Summary) (err error) {
-	for _, g := range sum.Findings {
-		if g.Outcome().Waits() && g.Dir != "" {
-			err = errors.Join(err, c.bugs.KeepUnclear(filepath.Base(sum.Dir), filepath.Join(sum.Dir, "findings", filepath.Base(g.Dir))))
-		}
-	}
-	return err
-}
 
 // Reported records that the user has seen the campaign's result, so that its bugs are no longer new.
 func (c *Collection) Reported() error { return c.bugs.Reported() }

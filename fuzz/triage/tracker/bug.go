@@ -9,6 +9,8 @@
 // Invariant: a collection only grows. No reproducer is deleted or replaced by that of another failure, nothing that a person has written is
 // lost, and a bug that has not changed leaves its files as they are.
 //
+// Several processes may share a directory (shared.go). A file that cannot be read is never written, and is listed in the [News].
+//
 // Limit: a folder keeps up to eight reproducers. A trace with TLS, two builds or a hook gets no repro.py, and a crash in a probe gets no reproducer.
 // Changed answers are not kept.
 package tracker

@@ -42,6 +42,7 @@ type Collection struct {
 	holdsDir bool
 	// claimedUnclear has the folders that [Collection.ClaimUnclear] has returned.
 	claimedUnclear []string
+	own            ownUnclear
 	// avoidance is by fuzzer.
 	avoidance map[string]*avoid.List
 	// reproduced is the result of [Collection.Reproduced].
@@ -117,6 +118,9 @@ func Load(dir string) (*Collection, error) {
 	}
 	defer unlock()
 	c := read(dir)
+	c.holdsDir = true
+	c.readOthers() // a waiting failure that cannot be read counts even if no fuzzer of this campaign could have run it
+	c.holdsDir = false
 	return c, c.loadSalt()
 }
 
@@ -215,6 +219,11 @@ func (c *Collection) Tests(build string) {
 // Unfixed returns the reproducers of a kind that fail on the target, as far as is known.
 func (c *Collection) Unfixed(kind Kind) []*Bug {
 	return c.snapshot(func(e *entry) bool { return e.Kind == kind && e.reproduces() })
+}
+
+// IsUnfixed reports whether a bug that is not marked as fixed has a signature.
+func (c *Collection) IsUnfixed(s failure.Signature) bool {
+	return c.snapshot(func(e *entry) bool { return e.main().Status != Fixed && !e.damaged && e.HasStackOf(s) }) != nil
 }
 
 // HasShipped reports whether a collection has seen a reference fail with the stack of a signature, in any campaign.

@@ -60,7 +60,7 @@ func (c *Collection) index() []byte {
 			text = fmt.Appendf(text, "\n## %s (%d)\n\n%s", s.heading, len(entries), table(entries, latest))
 		}
 	}
-	if waiting := c.waiting(); waiting != nil {
+	if waiting := c.waiting(); len(waiting) > 0 {
 		text = fmt.Appendf(text, "\n## Not confirmed (%d)\n\nThe next campaign tries these first.\n\n", len(waiting))
 		for _, folder := range waiting {
 			run, name := filepath.Base(filepath.Dir(folder)), filepath.Base(folder)

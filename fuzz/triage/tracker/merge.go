@@ -27,8 +27,8 @@ func (c *Collection) Merge(dirs ...string) (added int, _ error) {
 	before := len(Folders(c.dir))
 	for _, dir := range dirs {
 		from := read(dir)
+		c.mergeUnclear(from)
 		c.problems = append(c.problems, from.problems...)
-		c.err = cmp.Or(c.err, copyTree(filepath.Join(c.dir, unclearDir), filepath.Join(dir, unclearDir)))
 		unannounced := c.hasNewsFor(from) || from.hasNewsFor(c)
 		for _, other := range from.entries {
 			c.mergeEntry(other, from.Folder(other.ID))
@@ -36,6 +36,7 @@ func (c *Collection) Merge(dirs ...string) (added int, _ error) {
 		c.mergeChecklist(&from.checklist, unannounced)
 	}
 	c.link()
+	c.readOthers() // it lists the waiting failures that cannot be read
 	c.writeIndex()
 	return len(Folders(c.dir)) - before, c.err
 }

@@ -3,6 +3,7 @@ package tracker
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"io/fs"
 	"path"
 	"path/filepath"
@@ -58,22 +59,38 @@ const findingFile = "finding.json"
 
 // finding is the part of a finding.json that a bug needs.
 type finding struct {
-	Cause     string            `json:"cause"`
-	Signature failure.Signature `json:"signature"`
-	ID        string            `json:"bug_id"`
-	Hits      int               `json:"confirmed"`
-	Runs      int               `json:"times"`
+	Cause           string            `json:"cause"`
+	Signature       failure.Signature `json:"signature"`
+	Title           string            `json:"title"`
+	Path            string            `json:"path,omitempty"`
+	ID              string            `json:"bug_id,omitempty"`
+	Seed            uint64            `json:"seed"`
+	Hits            int               `json:"confirmed"`
+	Runs            int               `json:"times"`
+	ReferenceFailed bool              `json:"reference_failed,omitempty"`
+	// Untried and Fatal are those of a [judge.Sighting]. Only [Collection.Sight] writes them.
+	Untried bool `json:"untried,omitempty"`
+	Fatal   bool `json:"needs_no_rerun,omitempty"`
 }
 
-func readFindingIn(dir string) (f finding, ok bool) {
-	text, err := readText(filepath.Join(dir, findingFile))
-	ok = err == nil && json.Unmarshal(text, &f) == nil
-	return f, ok
+func readFindingIn(dir string) (f finding, _ error) {
+	file := filepath.Join(dir, findingFile)
+	text, err := readText(file)
+	if err != nil {
+		return f, err
+	}
+	if err := json.Unmarshal(text, &f); err != nil {
+		return f, fmt.Errorf("%s: %w", file, err)
+	}
+	if f.Cause == "" {
+		return f, fmt.Errorf("%s: it names no cause", file)
+	}
+	return f, nil
 }
 
 // readFinding adds the details from dir's finding.json. It ignores a file that cannot be read.
 func (b *Bug) readFinding(dir string) {
-	if f, ok := readFindingIn(dir); ok {
+	if f, err := readFindingIn(dir); err == nil {
 		b.ID, b.Cause, b.Signature = f.ID, strings.Replace(f.Cause, " unconfirmed ", " ", 1), cmp.Or(b.Signature, f.Signature)
 		b.upgrade()
 	}

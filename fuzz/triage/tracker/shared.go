@@ -60,6 +60,19 @@ func (c *Collection) isTaken(id string) bool {
 	return c.find(id) != nil || c.dir != "" && exists(c.Folder(id))
 }
 
+// hiddenName returns the name that a folder has while it is made or removed. The directory's lock keeps other processes from using it.
+func hiddenName(dir string) string {
+	return filepath.Join(filepath.Dir(dir), ".partial-"+filepath.Base(dir))
+}
+
+// removeFolder removes a folder, which need not exist, so that a kill leaves all of it or nothing.
+func removeFolder(dir string) error {
+	if !exists(dir) {
+		return nil
+	}
+	return cmp.Or(os.Rename(dir, hiddenName(dir)), os.RemoveAll(hiddenName(dir)))
+}
+
 // createFolder makes a folder that fill has written to, so that a kill leaves all of it or nothing. A folder that exists is filled in place.
 func createFolder(dir string, fill func(dir string) error) error {
 	if exists(dir) {
@@ -68,7 +81,7 @@ func createFolder(dir string, fill func(dir string) error) error {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err
 	}
-	tmp := filepath.Join(filepath.Dir(dir), ".partial-"+filepath.Base(dir)) // the directory's lock makes it this process's own
+	tmp := hiddenName(dir)
 	if err := cmp.Or(os.RemoveAll(tmp), os.Mkdir(tmp, 0o755)); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package tracker
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io/fs"
 	"os"
@@ -10,18 +11,23 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
-// This file keeps the failures that reruns did not confirm. They are no bugs, and excuse nothing. Each waits for the next campaign, which
-// tries it again.
+// This file reads the failures that earlier campaigns have not confirmed. They are no bugs, and excuse nothing. Each waits for the next campaign,
+// which tries it again. Once its wait has ended it is still remembered, so that a later sighting is the second one. sighting.go stores them.
 
 const (
 	// unclearDir has a directory for each campaign, with the folders of such findings.
 	unclearDir = ".unclear"
 	// triedFile, in such a folder, names the build on which it was tried again. It then waits no longer.
 	triedFile = "tried.txt"
-	// passesFile has the number of runs in which the failure has stayed away, if a campaign had no time for all of them.
+	// settledFile does the same for a failure that has shown again and has had its ruling. It then confirms no further sighting.
+	settledFile = "settled.txt"
+	// passesFile has the number of runs in which the failure has stayed away.
 	passesFile = "passes.txt"
 )
 
@@ -33,96 +39,203 @@ func (n *News) UnclearDir() string {
 	return filepath.Join(strings.TrimSuffix(n.Index, IndexFile), unclearDir)
 }
 
-// waiting returns the folders of the unconfirmed failures that have not been tried again.
-func (c *Collection) waiting() (folders []string) {
+// Unclear is an unconfirmed failure of another campaign.
+type Unclear struct {
+	// Bug has the counts of the trial that did not confirm it, and as Passes the runs since then. It may have no input.
+	*Bug
+	Folder string
+	// Sighting is what its campaign knew about it.
+	Sighting judge.Sighting
+}
+
+// IsSeenIn reports whether a failure or a difference in a run of its own input is this one.
+func (u Unclear) IsSeenIn(got *Bug) bool {
+	switch {
+	case u.isUnnamedCrash():
+		return got.Signature.Ended()
+	case u.Signature != "":
+		return u.Signature.Matches(got.Signature)
+	}
+	return u.IsShownBy(got)
+}
+
+// isUnnamedCrash reports whether an engine has seen a server end without a report. The cause is then the engine's note, which begins with the side, and
+// which no run of a case would repeat.
+func (u Unclear) isUnnamedCrash() bool {
+	return u.Kind == Case && strings.HasPrefix(u.Cause, string(causekey.TargetCrash)+" target")
+}
+
+// HasInput is false for a failure that no file repeats.
+func (u Unclear) HasInput() bool { return u.hasInput() }
+
+// IsSettled reports whether the failure has had its ruling since it was read.
+func (u Unclear) IsSettled() bool { return isSettled(u.Folder) }
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// unclearFolders returns the folders of all unconfirmed failures, whether or not they still wait.
+func (c *Collection) unclearFolders() (folders []string) {
+	if c.dir == "" {
+		return nil
+	}
 	root := filepath.Join(c.dir, unclearDir)
-	found, _ := fs.Glob(os.DirFS(root), "*/*/"+findingFile) // the pattern is valid
-	for _, file := range found {
-		if folder := filepath.Join(root, filepath.Dir(file)); !exists(filepath.Join(folder, triedFile)) {
-			folders = append(folders, folder)
-		}
+	for _, run := range c.listDirs(root) {
+		folders = append(folders, c.listDirs(run)...)
 	}
 	return folders
 }
 
-// KeepUnclear copies the folder of an unconfirmed finding into a stored collection, unless one with its cause is waiting. run names its
-// campaign.
-func (c *Collection) KeepUnclear(run, folder string) error {
-	name := filepath.Base(folder)
-	if !c.IsStored() || slices.ContainsFunc(c.waiting(), func(other string) bool { return filepath.Base(other) == name }) {
-		return nil
+// listDirs returns the directories in dir, which need not exist.
+func (c *Collection) listDirs(dir string) (dirs []string) {
+	if _, err := os.ReadDir(dir); err != nil && !os.IsNotExist(err) {
+		c.noteProblem(err)
 	}
-	return copyTree(filepath.Join(c.dir, unclearDir, run, name), folder)
+	for _, name := range namesIn(dir, isDir) {
+		dirs = append(dirs, filepath.Join(dir, name))
+	}
+	return dirs
 }
 
-// Unclear is an unconfirmed failure of an earlier campaign.
-type Unclear struct {
-	// Bug has the counts of the trial that did not confirm it, and as Passes the runs since then.
-	*Bug
-	Folder string
+func isSettled(folder string) bool { return exists(filepath.Join(folder, settledFile)) }
+
+func waits(folder string) bool {
+	return !isSettled(folder) && !exists(filepath.Join(folder, triedFile))
 }
 
-func readUnclear(file string) (Unclear, error) {
-	b, err := ReadFile(file)
+// waiting returns the folders of the unconfirmed failures that have not been tried again.
+func (c *Collection) waiting() []string {
+	return slices.DeleteFunc(c.unclearFolders(), func(folder string) bool { return !waits(folder) })
+}
+
+// readOthers returns the failures that other campaigns have left without a final ruling. A folder that cannot be read is listed as a problem.
+func (c *Collection) readOthers() (all []Unclear) {
+	defer c.lockDir()()
+	for _, folder := range c.unclearFolders() {
+		if filepath.Dir(folder) == c.own.dir || isSettled(folder) || isInTriage(folder) {
+			continue
+		}
+		u, err := readUnclear(folder)
+		if err != nil {
+			c.noteProblem(fmt.Errorf("%w; restore it, or delete the folder of this waiting failure", err))
+			continue
+		}
+		all = append(all, u)
+	}
+	return all
+}
+
+func readUnclear(folder string) (Unclear, error) {
+	f, err := readFindingIn(folder)
 	if err != nil {
 		return Unclear{}, err
 	}
-	folder := filepath.Dir(file)
-	trial, _ := readFindingIn(folder)                        // without it, the evidence begins anew
-	passes, _ := readText(filepath.Join(folder, passesFile)) // most folders have none
-	b.Hits, b.Runs = trial.Hits, trial.Runs
-	if n, err := strconv.Atoi(strings.TrimSpace(string(passes))); err == nil && n > 0 {
-		b.Passes = n
+	b := new(Bug)
+	switch file := ReproducerIn(folder); {
+	case file != "":
+		if b, err = ReadFile(file); err != nil {
+			return Unclear{}, err
+		}
+		if KindOf(b.Text) == "" {
+			return Unclear{}, fmt.Errorf("%s: the reproducer is empty or cut short", file)
+		}
+	case slices.ContainsFunc(kinds, func(k Kind) bool { return filepath.Base(f.Path) == k.File() }):
+		return Unclear{}, fmt.Errorf("%s: the reproducer is missing", filepath.Join(folder, filepath.Base(f.Path)))
+	default:
+		b.readFinding(folder)
 	}
-	return Unclear{b, folder}, nil
+	b.Title, b.Hits, b.Runs, b.Passes = f.Title, f.Hits, f.Runs, passesIn(folder)
+	if b.Kind == Case { // the seed gives the puppets their ids
+		b.Seed = cmp.Or(f.Seed, b.Seed)
+	}
+	return Unclear{b, folder, judge.Sighting{Hits: f.Hits, Runs: f.Runs, Untried: f.Untried, Fatal: f.Fatal, OnReference: f.ReferenceFailed}}, nil
 }
 
-// ClaimUnclear returns the waiting failures that a replayer can run. It returns each only once.
-func (c *Collection) ClaimUnclear(replayer Replayer) (due []Unclear) {
+// passesIn returns the number in a folder's [passesFile]. Without one that can be read, the wait begins anew.
+func passesIn(folder string) int {
+	text, _ := readText(filepath.Join(folder, passesFile))
+	n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 16)
+	if err != nil {
+		return 0
+	}
+	return int(n)
+}
+
+// Sightings returns what other campaigns have left of a failure with a signature, including the failures that have lapsed.
+func (c *Collection) Sightings(s failure.Signature) []Unclear {
+	if s == "" {
+		return nil
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, folder := range c.waiting() {
-		file := ReproducerIn(folder)
-		if file == "" || slices.Contains(c.claimedUnclear, folder) {
+	return slices.DeleteFunc(c.readOthers(), func(u Unclear) bool { return !u.Signature.Matches(s) })
+}
+
+// ClaimUnclear returns the waiting failures that a replayer can run, and those that have no input. It returns each only once.
+func (c *Collection) ClaimUnclear(ctx context.Context, replayer Replayer) (due []Unclear) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, u := range c.readOthers() {
+		if !waits(u.Folder) || slices.Contains(c.claimedUnclear, u.Folder) || u.hasInput() && !replayer.Takes(u.Bug) {
 			continue
 		}
-		u, err := readUnclear(file)
-		switch {
-		case err != nil:
-			c.problems = append(c.problems, err.Error())
-		case replayer.Takes(u.Bug):
-			due = append(due, u)
-		default:
-			continue
+		c.claimedUnclear = append(c.claimedUnclear, u.Folder)
+		if u.hasInput() {
+			if _, err := replayer.Read(ctx, filepath.Join(u.Folder, u.Kind.File()), u.Bug); err != nil {
+				c.noteProblem(err)
+				continue
+			}
 		}
-		c.claimedUnclear = append(c.claimedUnclear, folder)
+		due = append(due, u)
 	}
 	return due
 }
 
-// Tried ends the wait of a failure.
-func (c *Collection) Tried(u Unclear) {
+// Unclaim lets the campaign's next turn claim a failure again.
+func (c *Collection) Unclaim(u Unclear) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.err = cmp.Or(c.err, writeIfMissing(filepath.Join(u.Folder, triedFile), []byte(c.build+"\n")))
+	c.claimedUnclear = slices.DeleteFunc(c.claimedUnclear, func(folder string) bool { return folder == u.Folder })
 }
 
-// KeepWaiting adds some runs to those in which a failure has stayed away. Without any, the campaign's next turn may claim it again.
-func (c *Collection) KeepWaiting(u Unclear, passes int) {
+// Tried ends the wait of a failure. [Collection.Sightings] still returns it.
+func (c *Collection) Tried(u Unclear) { c.mark(u, triedFile) }
+
+// Settle ends the wait of a failure that has shown again and has had its ruling. It does nothing if a file could not be written, because that
+// may have been the failure's bug.
+func (c *Collection) Settle(u Unclear) { c.mark(u, settledFile) }
+
+func (c *Collection) mark(u Unclear, name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if passes == 0 {
-		c.claimedUnclear = slices.DeleteFunc(c.claimedUnclear, func(folder string) bool { return folder == u.Folder })
-		return
+	defer c.lockDir()()
+	if c.err == nil && exists(u.Folder) { // the user may have deleted it
+		c.err = writeIfMissing(filepath.Join(u.Folder, name), []byte(c.build+"\n"))
 	}
-	c.err = cmp.Or(c.err, fileutil.Replace(filepath.Join(u.Folder, passesFile), fmt.Appendln(nil, u.Passes+passes)))
 }
 
-// copyTree overwrites no file, and does nothing if from does not exist.
+// AddPasses adds some runs to those in which a failure has stayed away.
+func (c *Collection) AddPasses(u Unclear, passes int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	defer c.lockDir()()
+	if passes > 0 && exists(u.Folder) {
+		c.err = cmp.Or(c.err, fileutil.Replace(filepath.Join(u.Folder, passesFile), fmt.Appendln(nil, passesIn(u.Folder)+passes)))
+	}
+}
+
+// mergeUnclear adds the unconfirmed failures of another collection, and what has become of those that both have.
+func (c *Collection) mergeUnclear(from *Collection) {
+	for _, folder := range from.unclearFolders() {
+		to := filepath.Join(c.dir, unclearDir, filepath.Base(filepath.Dir(folder)), filepath.Base(folder))
+		c.err = cmp.Or(c.err, createFolder(to, func(to string) error { return copyTree(to, folder) }))
+	}
+}
+
+// copyTree overwrites no file.
 func copyTree(to, from string) error {
-	if !exists(from) {
-		return nil
-	}
 	return fs.WalkDir(os.DirFS(from), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
 			return err

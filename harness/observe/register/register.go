@@ -58,6 +58,9 @@ type Build struct {
 	// running has the nodes that have not been stopped.
 	running map[*node]bool
 
+	// followers are called with the first row of each key.
+	followers map[*func(Row)]bool
+
 	trials // of the target only
 }
 
@@ -73,7 +76,7 @@ func (r Row) key() failureKey {
 }
 
 func newBuild() *Build {
-	return &Build{examples: map[failureKey]int{}, running: map[*node]bool{}, trials: newTrials()}
+	return &Build{examples: map[failureKey]int{}, running: map[*node]bool{}, followers: map[*func(Row)]bool{}, trials: newTrials()}
 }
 
 // Add records a failure that an engine has seen in the run of a context, unless the driver has recorded it already.
@@ -84,14 +87,45 @@ func (b *Build) add(run *Run, s failure.Signature, log string) {
 		return
 	}
 	row := Row{Signature: s, Input: run.input, Step: int(run.step.Load())}
+	var followers []*func(Row)
 	b.mu.Lock()
-	defer b.mu.Unlock()
 	if _, seen := b.examples[row.key()]; seen {
 		row.Input = &Input{Name: run.input.Name, Probe: run.input.Probe} // keeping every input of a long campaign would fill the heap
 	} else {
 		b.examples[row.key()], row.Log = len(b.rows), log
+		followers = slices.Collect(maps.Keys(b.followers))
 	}
 	b.rows = append(b.rows, row)
+	b.mu.Unlock()
+	for _, notify := range followers {
+		(*notify)(row)
+	}
+}
+
+// Follow calls notify with an example of each failure that the build has had, and with each new one as it is recorded, until stop is called.
+func (b *Build) Follow(notify func(Row)) (stop func()) {
+	var earlier []Row
+	b.mu.Lock()
+	b.followers[&notify] = true
+	for _, at := range slices.Sorted(maps.Values(b.examples)) {
+		earlier = append(earlier, b.rows[at])
+	}
+	b.mu.Unlock()
+	for _, row := range earlier {
+		notify(row)
+	}
+	return func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		delete(b.followers, &notify)
+	}
+}
+
+// IsRuled reports whether a ruling covers a row of the target.
+func (r Register) IsRuled(row Row) bool {
+	t, unlock := r.lock()
+	defer unlock()
+	return t.covers(row)
 }
 
 // Has reports whether the build has failed with a signature.
