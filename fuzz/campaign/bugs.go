@@ -79,7 +79,7 @@ func (r *runner) retryUnclear(p phases) {
 		defer r.mu.Unlock()
 		r.state.Totals.Ruled.Merge(ruled)
 	}
-	others, err := triage.RetryUnclear(p.allSearches, r.tri, &r.entries, func(c triage.Candidate, filed func()) {
+	others, err := triage.RetryUnclear(p.allSearches, r.tri, &r.entries, func(c triage.Candidate, filed func(stopped bool)) {
 		r.source.Submit(p.confirming, p.allSearches, c, func(known bool, err error) {
 			if err != nil {
 				r.fail(err)
@@ -88,7 +88,7 @@ func (r *runner) retryUnclear(p phases) {
 			if known {
 				count(outcome.Tally{outcome.Duplicate: 1})
 			}
-			filed()
+			filed(p.confirming.Err() != nil)
 		})
 	})
 	count(others)

@@ -44,9 +44,9 @@ type sighter interface {
 }
 
 // RetryUnclear reruns the unconfirmed failures that other campaigns have left in the collection of bugs, until ctx ends. Each failure in those runs is
-// passed to submit, which must call filed once triage has finished with it. RetryUnclear returns the outcomes of the waiting failures that get no
-// finding. Each is listed as open in entries, the run's list of unfinished work, until it has an outcome.
-func RetryUnclear(ctx context.Context, t *Triage, entries *register.Entries, submit func(c Candidate, filed func())) (others outcome.Tally, _ error) {
+// passed to submit, which must call filed once triage has finished with it, and say whether the campaign has cut that short. RetryUnclear returns the
+// outcomes of the waiting failures that get no finding. Each is listed as open in entries, the run's list of unfinished work, until it has an outcome.
+func RetryUnclear(ctx context.Context, t *Triage, entries *register.Entries, submit func(c Candidate, filed func(stopped bool))) (others outcome.Tally, _ error) {
 	replayer, ok := t.Bench().(sighter)
 	if !ok {
 		return nil, nil
@@ -59,12 +59,12 @@ func RetryUnclear(ctx context.Context, t *Triage, entries *register.Entries, sub
 	}
 	parallel.Repeat(ctx, len(due), unclearAtOnce, func(i int) bool {
 		u, w := due[i], waits[i]
-		c := retry(ctx, replayer, u, w, func(other Candidate) { submit(other, func() {}) })
+		c := retry(ctx, replayer, u, w, func(other Candidate) { submit(other, func(bool) {}) })
 		t.bugs.AddPasses(u, w.Runs)
 		if c != nil {
 			waits[i] = nil
-			submit(*c, func() {
-				t.endWait(u)
+			submit(*c, func(stopped bool) {
+				t.endWait(u, stopped)
 				judge.CloseFiled(entries, entryOf(u))
 			})
 		}
@@ -99,8 +99,8 @@ func entryOf(u tracker.Unclear) register.Entry {
 
 // endWait notes that a waiting failure has shown again and has been through triage. If the campaign was stopped meanwhile, the new sighting has no
 // ruling and waits itself. The old one then stays on record, so that the next campaign counts both.
-func (t *Triage) endWait(u tracker.Unclear) {
-	if t.running.Err() != nil {
+func (t *Triage) endWait(u tracker.Unclear, stopped bool) {
+	if stopped {
 		t.bugs.Tried(u)
 	} else {
 		t.bugs.Settle(u)
