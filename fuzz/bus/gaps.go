@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	failures "github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -73,6 +74,8 @@ func survey(ctx context.Context, d oracle.Driver, probed feature.Server) (g gaps
 		return g, err
 	}
 	defer func() { err = errors.Join(err, n.Stop()) }()
+	watchdog := client.Watch(ctx, n, replyTimeout)
+	defer watchdog.Stop()
 	for _, args := range append([][]string{{"CLUSTER", "INFO"}}, surveyed...) {
 		c, err := client.Dial(ctx, n.Addr(), replyTimeout)
 		if err != nil {
@@ -82,6 +85,9 @@ func survey(ctx context.Context, d oracle.Driver, probed feature.Server) (g gaps
 		c.Close()
 		needsNoSlot := args[0] == "SUBSCRIBE" || args[0] == "PSUBSCRIBE"
 		switch {
+		case err != nil && watchdog.Froze(): // no driver sees a hang
+			register.BuildOf(d).Add(ctx, failures.Hang, n.Log())
+			return g, ctx.Err()
 		case err != nil:
 			return g, ctx.Err()
 		case commandName(args) == "CLUSTER INFO":

@@ -20,7 +20,7 @@ func (ln *lane) health(op int, note string) *failure {
 	var wg sync.WaitGroup
 	for i, s := range ln.sides {
 		if !isClosed(s.quit) {
-			wg.Go(func() { errs[i] = client.Health(s.background(), s.node) }) // triage checks again with a longer timeout
+			wg.Go(func() { errs[i] = s.watchdog.Health(s.background(), s.node) }) // triage checks again with a longer timeout
 		} else if s.hasCrashed() { // the wait was interrupted, perhaps for the other side
 			errs[i] = client.Ended(s.node)
 		}

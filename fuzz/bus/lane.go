@@ -106,6 +106,8 @@ func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (failed 
 	ln.sent, ln.waited, ln.lastOp, ln.comparisons, ln.cut = 0, 0, 0, 0, ""
 	for _, s := range ln.sides {
 		s.within, s.quit = replyTimeout, ctx.Done()
+		s.watchdog = client.Watch(s.background(), s.node, replyTimeout)
+		defer s.watchdog.Stop()
 		copy(s.Mark[:], fmt.Sprintf("%0*x", len(busgen.Mark), firstMark+ln.runs))
 	}
 	if s, err := ln.meet(e.Met); err != nil {

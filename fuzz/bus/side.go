@@ -32,6 +32,8 @@ type side struct {
 	node   oracle.Node
 	client *client.Conn
 	sub    subscriber
+	// watchdog watches the node during an episode. It is nil for a node that has had none.
+	watchdog *client.Watchdog
 	busgen.Bindings
 	links [busgen.LinkCount]*conn
 	// port and cport are the node's own.
@@ -138,6 +140,8 @@ func (s *side) connect() (err error) {
 }
 
 func (s *side) stop() {
+	s.watchdog.Stop()
+	s.watchdog = nil
 	s.closeLinks(bus.ID{})
 	s.client.Close()
 	s.client = nil

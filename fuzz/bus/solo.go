@@ -159,6 +159,7 @@ func (ln *solo) begin(ctx context.Context) error {
 	if err := s.launch(ctx, "unsafe"); err != nil {
 		return err
 	}
+	s.watchdog = client.Watch(ctx, s.node, replyTimeout)
 	id := busgen.NodeID
 	if reply, err := s.client.Do("CLUSTER", "MYID"); err == nil && !reply.IsError() && len(reply.Str) == bus.IDLen {
 		id = bus.ID(reply.Str)
@@ -344,12 +345,12 @@ func (ln *solo) alive(ctx context.Context, out *outcome) bool {
 	if err == nil {
 		err = ping()
 	}
-	if err == nil {
+	if err == nil && !s.watchdog.Froze() {
 		return true
 	}
 	if !ln.quickHangCheck || !client.IsTimeout(err) {
 		s.client.Close()
-		if err = client.Health(ctx, s.node); err == nil && s.connect() == nil {
+		if err = s.watchdog.Health(ctx, s.node); err == nil && s.connect() == nil {
 			return true
 		}
 	}

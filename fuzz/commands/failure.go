@@ -171,7 +171,7 @@ func (s *side) failure(ctx context.Context, during string) *difference {
 	}
 	err := s.ended()
 	if err == nil {
-		err = client.Health(ctx, s.node)
+		err = s.frozen.Load().Health(ctx, s.node)
 	}
 	switch {
 	case errors.Is(err, client.ErrEnded):

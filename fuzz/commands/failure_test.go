@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -252,5 +253,19 @@ func TestLostReplyAtTheDeadline(t *testing.T) {
 				t.Errorf("both are silent: %t; found %v, cut %d, %v", both, got, stats.Cut, err)
 			}
 		})
+	}
+}
+
+// The node answers again by the time that its health is checked. As a mere difference that does not repeat, the freeze would pass between two builds.
+func TestFreezeBeyondTheLimitIsAHang(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	var freezer fuzztest.Freezer
+	d := oracletest.Bundled(t)
+	e := unprobedEngine(t, Options{Oracle: d, Target: freezer.Build(d), ReferenceKind: refkind.OtherBuild, Commands: 500, ShrinkBudget: -1})
+	freezer.Arm("\r\nGET\r\n")
+	_, found, err := e.Episode(transport.WithDialer(t.Context(), freezer.Dial), 1)
+	if err != nil || !slices.ContainsFunc(found, func(c triage.Candidate) bool { return c.Kind == causekey.TargetHang }) {
+		t.Errorf("got %v and %+v, want a hang", err, found)
 	}
 }

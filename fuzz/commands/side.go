@@ -31,6 +31,8 @@ type side struct {
 	ctx context.Context
 	// stalled is set if a read had waited for stallTime when ctx ended.
 	stalled atomic.Bool
+	// frozen is the watchdog that has seen the node freeze during a failed read, or nil.
+	frozen atomic.Pointer[client.Watchdog]
 	// missedReplies counts the commands that the server has left unanswered although it was alive, and stallsBehindBlock is set once it has done so in
 	// a window with a blocking command.
 	missedReplies     int
@@ -67,6 +69,7 @@ const (
 type boundConn struct {
 	net.Conn
 	side    *side
+	node    oracle.Node
 	ctx     context.Context
 	release func() bool
 	reads   *atomic.Uint64
@@ -75,8 +78,13 @@ type boundConn struct {
 func (c *boundConn) Read(b []byte) (int, error) {
 	start := clock.Start()
 	c.reads.Add(1)
+	watchdog := client.Watch(c.ctx, c.node, replyTimeout)
 	n, err := c.Conn.Read(b)
+	watchdog.Stop()
 	c.reads.Add(1)
+	if err != nil && watchdog.Froze() {
+		c.side.frozen.Store(watchdog)
+	}
 	if err != nil && c.ctx.Err() != nil && start.Elapsed() >= stallTime {
 		c.side.stalled.Store(true)
 	}
@@ -96,7 +104,7 @@ func (s *side) open(reads *atomic.Uint64) (*client.Conn, error) {
 		return nil, err
 	}
 	release := context.AfterFunc(s.ctx, func() { _ = nc.Close() }) // nothing is buffered
-	c := client.New(&boundConn{nc, s, s.ctx, release, reads}, replyTimeout)
+	c := client.New(&boundConn{nc, s, s.node, s.ctx, release, reads}, replyTimeout)
 	c.Reserve(64 << 10) // the replies to a window
 	return c, nil
 }
@@ -161,6 +169,7 @@ func (s *side) stop() {
 		}
 	}
 	s.node, s.peers, s.builder = nil, nil, nil
+	s.frozen.Store(nil)
 	clear(s.settings)
 }
 

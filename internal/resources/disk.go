@@ -2,25 +2,43 @@ package resources
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"syscall"
 )
 
-// NeedRoom notes a shortage, as [Note] does, unless a new file of size bytes fits into a directory. It writes such a file, because the statistics of
-// a file system show neither a quota nor who may use the reserve. Any other error says nothing about room, and is ignored.
-func NeedRoom(dir string, size int) {
+// leastRoom is what any server needs for its configuration and a small dump, in bytes.
+const leastRoom = 64 << 10
+
+// CheckDisk notes a shortage, as [Note] does, unless a small file fits into a directory. It writes one, because the statistics of a file system show
+// neither a quota nor who may use the reserve. Any other error says nothing about room, and is ignored.
+func CheckDisk(dir string) {
 	f, err := Noted(os.CreateTemp(dir, ".room-"))
 	if err != nil {
 		return
 	}
 	_ = os.Remove(f.Name()) // the space is free again once the file is closed, even by a kill
-	block := make([]byte, min(size, 64<<10))
-	for ; size > 0 && err == nil; size -= len(block) {
-		_, err = f.Write(block)
-	}
+	_, err = f.Write(make([]byte, leastRoom))
 	_ = Note(errors.Join(err, f.Close()))
 }
+
+// CheckRoom is [CheckDisk], and also notes a shortage if fewer than size bytes are free. It does not write that many, which might fill the disk.
+func CheckRoom(dir string, size uint64) {
+	CheckDisk(dir)
+	var disk syscall.Statfs_t
+	if syscall.Statfs(dir, &disk) != nil || disk.Blocks == 0 { // a file system without a limit reports no blocks
+		return
+	}
+	if free := disk.Bavail * uint64(disk.Bsize); free < size {
+		_ = Note(&Shortage{diskSpace, freeSpace, fmt.Errorf("%s has only %d KiB free", dir, free>>10)})
+	}
+}
+
+const (
+	diskSpace = "disk space"
+	freeSpace = "free space or inodes on that disk (TMPDIR has the servers' files)"
+)
 
 // diskShortage returns the shortage that an operation on a file has run into, or nil.
 func diskShortage(err error) *Shortage {
@@ -30,9 +48,9 @@ func diskShortage(err error) *Shortage {
 	case path.Op == "fork/exec": // ENOSPC is then the limit on namespaces
 	case path.Path == os.Stdout.Name():
 	case errors.Is(err, syscall.ENOSPC):
-		return &Shortage{"disk space", "free space or inodes on that disk (TMPDIR has the servers' files)", err}
+		return &Shortage{diskSpace, freeSpace, err}
 	case errors.Is(err, syscall.EDQUOT):
-		return &Shortage{"disk space", "raise the quota on that disk (TMPDIR has the servers' files)", err}
+		return &Shortage{diskSpace, "raise the quota on that disk (TMPDIR has the servers' files)", err}
 	}
 	return nil
 }

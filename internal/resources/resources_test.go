@@ -33,6 +33,12 @@ func TestOnlyAShortageEndsTheContext(t *testing.T) {
 		{socket("listen", "127.0.0.2", 0, syscall.EADDRNOTAVAIL), ""},
 		{errors.New("the server logs: too many open files"), ""},
 		{&resources.Shortage{Of: "ports"}, "ports"},
+		{&os.PathError{Op: "write", Path: "nodes.conf", Err: syscall.ENOSPC}, "disk space"},
+		{&os.PathError{Op: "mkdir", Path: "a", Err: syscall.EDQUOT}, "disk space"},
+		{&os.PathError{Op: "write", Path: "nodes.conf", Err: syscall.EFBIG}, ""},
+		{&os.PathError{Op: "write", Path: os.Stdout.Name(), Err: syscall.ENOSPC}, ""},
+		{&os.PathError{Op: "fork/exec", Err: syscall.ENOSPC}, ""},
+		{errors.New("the server logs: no space left on device"), ""},
 	} {
 		ctx, stop := resources.Watch(t.Context())
 		if err := resources.Note(tc.err); !errors.Is(err, tc.err) {

@@ -10,19 +10,19 @@ import (
 // A server on a full disk exits, refuses writes or fails to replicate, and is not to blame for it. Only the disk can show that, never the server: the
 // functions in this file end the run with a [resources.Shortage] if the disk lacks room.
 
-const (
-	// leastRoom is what any server needs for its configuration and a small dump, in bytes.
-	leastRoom = 64 << 10
-	// ampleRoom refutes a server's complaint about the disk. A server deletes the file that it could not finish, so a disk that was too small for it
-	// has some room again.
-	ampleRoom = 32 << 20
-)
+// ampleRoom is how many free bytes refute a server's complaint about the disk. A server deletes the file that it could not finish, so a disk that was too
+// small for that file has some room again.
+const ampleRoom = 32 << 20
 
 // complaints are the texts of ENOSPC and EDQUOT, without the letters whose case depends on the server's language.
 var complaints = [][]byte{[]byte("o space left on device"), []byte("uota exceeded")}
 
 // CheckDisk checks the disk of the node's files. A driver calls it when a server has ended, before anybody learns of that.
-func (n *Node) CheckDisk() { n.needRoom(leastRoom) }
+func (n *Node) CheckDisk() {
+	if n.dir != "" {
+		resources.CheckDisk(filepath.Dir(n.dir)) // cases look at what the node's own directory has
+	}
+}
 
 // CheckComplaint checks the disk of the node's files if a part of its log says for the first time that the disk is full.
 func (n *Node) CheckComplaint(log []byte) {
@@ -31,14 +31,7 @@ func (n *Node) CheckComplaint(log []byte) {
 	}
 	for _, text := range complaints {
 		if bytes.Contains(log, text) && !n.complained.Swap(true) {
-			n.needRoom(ampleRoom)
+			resources.CheckRoom(filepath.Dir(n.dir), ampleRoom)
 		}
-	}
-}
-
-// needRoom writes beside the node's directory, whose content cases look at.
-func (n *Node) needRoom(size int) {
-	if n.dir != "" {
-		resources.NeedRoom(filepath.Dir(n.dir), size)
 	}
 }
