@@ -1,5 +1,5 @@
 // Package resources says how many processors and open files slotdiff may use, and stops its work when it runs out of something all the
-// same. What happens after that says nothing about a server.
+// same, such as disk space. What happens after that says nothing about a server.
 package resources
 
 import (
