@@ -80,9 +80,6 @@ func mountDisk(t *testing.T, options string) string {
 	return dir
 }
 
-// longPause is longer than the limits that are running when [TestPauseBlamesNoServer] stops slotdiff.
-const longPause = 13 * time.Second
-
 // savesAndWaits writes dump.rdb, and then waits for a setting that the test makes.
 const savesAndWaits = `deadline: 12s
 
@@ -144,7 +141,7 @@ func TestPauseBlamesNoServer(t *testing.T) {
 			}
 			signalTo(t, -cmd.Process.Pid, syscall.SIGSTOP)
 			if row.toServer == 0 {
-				<-time.After(longPause)
+				outlastLimits(t)
 				signalTo(t, -cmd.Process.Pid, syscall.SIGCONT)
 			} else {
 				pauseServerToo(t, cmd, filepath.Dir(file), row.toServer)
@@ -170,7 +167,7 @@ func pauseServerToo(t *testing.T, slotdiff *exec.Cmd, dir string, afterwards sys
 		t.Fatal(err)
 	}
 	signalTo(t, pid, syscall.SIGSTOP)
-	<-time.After(longPause)
+	outlastLimits(t)
 	signalTo(t, -slotdiff.Process.Pid, syscall.SIGCONT)
 	signalTo(t, pid, afterwards)
 	if afterwards != syscall.SIGCONT {
@@ -182,6 +179,16 @@ func pauseServerToo(t *testing.T, slotdiff *exec.Cmd, dir string, afterwards sys
 	}
 	defer c.Close()
 	_, _ = c.Do("CONFIG", "SET", "maxclients", "777") // the case may end before the reply is read
+}
+
+// outlastLimits returns when a run that is not paused has waited in vain for as long as [savesAndWaits] says. No limit of the paused run is longer.
+func outlastLimits(t *testing.T) {
+	t.Helper()
+	w := plainWorkspace(t)
+	w.write(t, "a.case", savesAndWaits)
+	if code, out := w.run(t, "sh", "slotdiff run a.case --oracle recorded --target cmd:slotnode --retries 0"); code != 1 {
+		t.Errorf("without the setting, exit code %d, want 1:\n%s", code, out)
+	}
 }
 
 func signalTo(t *testing.T, pid int, signal syscall.Signal) {

@@ -11,14 +11,13 @@ import (
 	"time"
 )
 
-// standStill lets d pass on the clock of testing/synctest without a heartbeat. Each timer that fires meanwhile finds the process as it is after a
-// pause.
-func standStill(d time.Duration) {
+// missHeartbeats makes the meter find a standstill of d. The test then lets d pass on the clock of testing/synctest, so each timer that fires meanwhile
+// finds the process as it is after a pause.
+func missHeartbeats(d time.Duration) {
 	standstills.mu.Lock()
 	standstills.lastBeat = time.Now().Add(-d - heartbeat)
 	standstills.mu.Unlock()
 	standstills.read()
-	<-time.After(d)
 }
 
 // pipe is a socket in memory.
@@ -38,16 +37,6 @@ func newPipe() (ours, theirs net.Conn) {
 func TestLimitsLeaveOutAStandstill(t *testing.T) {
 	const limit, before = 10 * time.Second, 4 * time.Second
 	waits := map[string]func(t *testing.T){
-		"Deadline": func(*testing.T) {
-			for end := In(limit); !end.Passed(); {
-				<-time.After(end.Left())
-			}
-		},
-		"Stopwatch": func(*testing.T) {
-			for watch := Start(); watch.Elapsed() < limit; {
-				<-time.After(time.Second)
-			}
-		},
 		"Timeout": func(*testing.T) {
 			passed, stop := Timeout(limit)
 			defer stop()
@@ -81,6 +70,7 @@ func TestLimitsLeaveOutAStandstill(t *testing.T) {
 		for _, pause := range []time.Duration{0, 22 * time.Second} {
 			synctest.Test(t, func(t *testing.T) {
 				defer WatchStandstills()()
+				watch, end := Start(), In(limit)
 				began, took := time.Now(), make(chan time.Duration)
 				go func() {
 					wait(t)
@@ -88,7 +78,11 @@ func TestLimitsLeaveOutAStandstill(t *testing.T) {
 				}()
 				<-time.After(before)
 				synctest.Wait()
-				standStill(pause)
+				missHeartbeats(pause)
+				<-time.After(pause)
+				if watch.Elapsed() != before || end.Left() != limit-before {
+					t.Errorf("after a standstill of %v, %v have elapsed and %v are left", pause, watch.Elapsed(), end.Left())
+				}
 				if got := <-took; got != limit+pause {
 					t.Errorf("%s with a standstill of %v: waited %v, want %v", name, pause, got, limit+pause)
 				}
