@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"net/netip"
+	"syscall"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -149,7 +149,7 @@ func dial(ctx context.Context, addr netip.AddrPort) (fd int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	raw, err := nc.(*net.TCPConn).SyscallConn()
+	raw, err := nc.(syscall.Conn).SyscallConn()
 	if err == nil {
 		failed := raw.Control(func(of uintptr) { fd, err = unix.Dup(int(of)) })
 		err = errors.Join(err, failed)
