@@ -32,6 +32,7 @@ func TestFullDiskBlamesNoServer(t *testing.T) {
 		complain  = `echo 'Write error while saving DB: No space left on device'; `
 		crashes   = "node a\n----\nok\n\na DEBUG SEGFAULT\n----\n+OK\n"
 		injected  = "node a\n----\nok\n\na disk full at=1\n----\nok\n\na DEBUG SEGFAULT\n----\n+OK\n"
+		night     = "fuzz swarm --oracle none --clock real --replay a.trace --execs 1 --max-reduce-time 1ms --bugs bugs"
 		smallDisk = "size=4m"
 		largeDisk = "size=48m,nr_inodes=200"
 	)
@@ -49,14 +50,13 @@ func TestFullDiskBlamesNoServer(t *testing.T) {
 	} {
 		commands := []string{"run a.case --oracle recorded"}
 		if row.input == crashes {
-			commands = append(commands, "fuzz swarm --oracle none --clock real --replay a.trace --execs 1 --max-reduce-time 1ms --bugs bugs")
+			commands = append(commands, night)
 		}
 		for _, command := range commands {
 			t.Run(name+"/"+strings.Fields(command)[0], func(t *testing.T) {
-				w := plainWorkspace(t, "TMPDIR="+mountDisk(t, row.disk))
+				t.Parallel()
+				w := crashingOn(t, row.disk, row.onExit)
 				w.write(t, "a.case", row.input)
-				w.write(t, "a.trace", "swarm 1\nnodes master\nmaster/c1 do DEBUG SEGFAULT\n")
-				w.write(t, "server", "#!/bin/sh\nslotnode \"$@\" && exit\n"+row.onExit+"kill -SEGV $$\n")
 				code, out := w.run(t, "sh", "slotdiff "+command+" --target cmd:./server")
 				if code != row.code || strings.Contains(out, "ran out of disk space") != (code == 3) {
 					t.Fatalf("exit code %d, want %d:\n%s", code, row.code, out)
@@ -64,9 +64,41 @@ func TestFullDiskBlamesNoServer(t *testing.T) {
 				if bugs, _ := filepath.Glob(filepath.Join(w.dir, "bugs", "[^.]*")); code == 3 && len(bugs) > 0 {
 					t.Errorf("a full disk has filed %v:\n%s", bugs, out)
 				}
+				if waiting, _ := filepath.Glob(filepath.Join(w.dir, "bugs", ".unclear", "*", "*")); code == 3 && len(waiting) > 0 {
+					t.Errorf("a full disk has left %v to the next campaign:\n%s", waiting, out)
+				}
 			})
 		}
 	}
+	t.Run("resumed with room", func(t *testing.T) {
+		t.Parallel()
+		w := crashingOn(t, smallDisk, `mkdir "$ONCE" 2>/dev/null && `+fill)
+		if code, out := w.run(t, "sh", "slotdiff "+night+" --target cmd:./server"); code != 3 {
+			t.Fatalf("exit code %d, want 3:\n%s", code, out)
+		}
+		code, out := w.run(t, "sh", `rm "$TMPDIR/fill"; slotdiff `+night+" --target cmd:./server --resume artifacts/fuzz/*-swarm")
+		if code != 1 || !strings.Contains(out, "1 new") {
+			t.Errorf("exit code %d, want 1 and a new bug:\n%s", code, out)
+		}
+	})
+	t.Run("full after the crash", func(t *testing.T) {
+		t.Parallel()
+		w := crashingOn(t, smallDisk, `mkdir "$ONCE" 2>/dev/null || `+fill)
+		code, out := w.run(t, "sh", "slotdiff "+night+" --target cmd:./server")
+		if code != 3 || !strings.Contains(out, "1 new") {
+			t.Errorf("exit code %d, want 3 and a new bug:\n%s", code, out)
+		}
+	})
+}
+
+// crashingOn returns a workspace whose TMPDIR is a new disk, with a trace that crashes its server. The server then runs onExit, for which $ONCE is
+// a path that does not exist yet.
+func crashingOn(t *testing.T, disk, onExit string) *workspace {
+	t.Helper()
+	w := plainWorkspace(t, "TMPDIR="+mountDisk(t, disk), "ONCE="+filepath.Join(t.TempDir(), "once"))
+	w.write(t, "a.trace", "swarm 1\nnodes master\nmaster/c1 do DEBUG SEGFAULT\n")
+	w.write(t, "server", "#!/bin/sh\nslotnode \"$@\" && exit\n"+onExit+"kill -SEGV $$\n")
+	return w
 }
 
 // mountDisk returns the directory of a new file system with these options. The test must be in a mount namespace of its own.

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/ownbug"
+	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
 // episode is an episode that has begun but is not in the totals yet.
@@ -28,6 +29,7 @@ type episode struct {
 	complete bool // it has run to its end
 	cutOff   bool // the campaign ended first; a resumed one repeats it
 	failed   bool // a server has failed in it
+	unjudged bool // a candidate was dropped for a shortage; a resumed campaign repeats it
 	left     int  // candidates that are not filed yet
 }
 
@@ -181,9 +183,14 @@ func (r *runner) begin(i uint64) {
 	r.pending[i] = &episode{}
 }
 
-// report submits a candidate of episode i to triage.
+// report submits a candidate of episode i to triage. After a shortage, such as a full disk, it drops the candidate, which the machine may have caused.
 func (r *runner) report(p phases, i uint64, c triage.Candidate) {
 	r.mu.Lock()
+	if resources.Short(p.confirming) != nil {
+		r.pending[i].unjudged = true
+		r.mu.Unlock()
+		return
+	}
 	c.Seed, c.Episode = r.state.Seed, int(i)
 	r.queued++
 	r.pending[i].left++
@@ -258,7 +265,7 @@ func (r *runner) count() {
 	for {
 		i := r.state.Next
 		ep := r.pending[i]
-		done := ep != nil && ep.complete && ep.left <= 0
+		done := ep != nil && ep.complete && !ep.unjudged && ep.left <= 0
 		if !done || !r.tri.Settled(int(i)) {
 			return
 		}

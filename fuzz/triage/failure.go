@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
 // This file matches the failure of a trace or a schedule with the known bugs, and files it. Before that, hits of known bugs are set aside
@@ -70,6 +71,9 @@ func (j *job) stray(ctx context.Context, f *subject.Failure) {
 
 // branch triages f, a further failure that has come up during this job, in a goroutine of its own.
 func (j *job) branch(ctx context.Context, f *subject.Failure) {
+	if resources.Short(ctx) != nil { // the machine may have caused f; a crash from before the shortage stays in the register
+		return
+	}
 	next := j.sighted(f)
 	ruled := j.storeCandidate(Candidate{Failure: f})
 	j.others.Go(func() {

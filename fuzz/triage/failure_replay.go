@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/input/effort"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
+	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
 // inputReplayer is the [tracker.Replayer] for the traces or the schedules of an engine.
@@ -44,6 +45,9 @@ func (x inputReplayer) show(ctx context.Context, b *tracker.Bug, attempt int) (r
 	ctx, end := effort.Begin(ctx)
 	defer end()
 	run, reference, err := in.Run(ctx, subject.Request{Target: true, Reference: x.mayHaveShipped(b, attempt), Sought: b.Signature, Reseed: attempt})
+	if resources.Short(ctx) != nil { // the machine may have caused its failures
+		return subject.Run{}, nil
+	}
 	run.Complete = run.Complete && err == nil
 	proof := subject.Proof{Hits: b.Hits, Runs: b.Runs, Attempts: b.Attempts(), Rate: "seen in a replay", Reduced: b.Reduced, Small: b.IsSmall()}
 	for _, f := range run.Failures {

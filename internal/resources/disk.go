@@ -12,27 +12,31 @@ import (
 const leastRoom = 64 << 10
 
 // CheckDisk notes a shortage, as [Note] does, unless a small file fits into a directory. It writes one, because the statistics of a file system show
-// neither a quota nor who may use the reserve. Any other error says nothing about room, and is ignored.
-func CheckDisk(dir string) {
+// neither a quota nor who may use the reserve. Any other error says nothing about room, and is ignored. It reports whether it has noted one.
+func CheckDisk(dir string) (full bool) {
 	f, err := Noted(os.CreateTemp(dir, ".room-"))
 	if err != nil {
-		return
+		return ShortageIn(err) != nil
 	}
 	_ = os.Remove(f.Name()) // the space is free again once the file is closed, even by a kill
 	_, err = f.Write(make([]byte, leastRoom))
-	_ = Note(errors.Join(err, f.Close()))
+	return ShortageIn(Note(errors.Join(err, f.Close()))) != nil
 }
 
 // CheckRoom is [CheckDisk], and also notes a shortage if fewer than size bytes are free. It does not write that many, which might fill the disk.
-func CheckRoom(dir string, size uint64) {
-	CheckDisk(dir)
+func CheckRoom(dir string, size uint64) (full bool) {
+	if CheckDisk(dir) {
+		return true
+	}
 	var disk syscall.Statfs_t
 	if syscall.Statfs(dir, &disk) != nil || disk.Blocks == 0 { // a file system without a limit reports no blocks
-		return
+		return false
 	}
 	if free := disk.Bavail * uint64(disk.Bsize); free < size {
 		_ = Note(&Shortage{diskSpace, freeSpace, fmt.Errorf("%s has only %d KiB free", dir, free>>10)})
+		return true
 	}
+	return false
 }
 
 const (

@@ -208,7 +208,7 @@ func (n *node) Err() error {
 func (n *node) exitError(log string) error {
 	n.CheckComplaint([]byte(log))
 	n.CheckDisk()
-	return oracle.NewExitError(n.Name(), n.box.exitStatus(), log)
+	return n.ExitError(n.box.exitStatus(), log)
 }
 
 func (n *node) Kill() error {

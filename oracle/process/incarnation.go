@@ -12,7 +12,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/runenv"
-	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -171,7 +170,7 @@ func (inc *incarnation) finish(status string) {
 		inc.node.CheckDisk()
 		inc.mu.Lock()
 		if !inc.wanted && !inc.asked {
-			inc.err = oracle.NewExitError(inc.node.Name(), status, strings.ReplaceAll(inc.log(), inc.node.Dir(), "{dir}"))
+			inc.err = inc.node.ExitError(status, strings.ReplaceAll(inc.log(), inc.node.Dir(), "{dir}"))
 		}
 		inc.mu.Unlock()
 		inc.status = status

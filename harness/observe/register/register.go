@@ -18,6 +18,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
@@ -79,8 +80,13 @@ func newBuild() *Build {
 	return &Build{examples: map[failureKey]int{}, running: map[*node]bool{}, followers: map[*func(Row)]bool{}, trials: newTrials()}
 }
 
-// Add records a failure that an engine has seen in the run of a context, unless the driver has recorded it already.
-func (b *Build) Add(ctx context.Context, s failure.Signature, log string) { b.add(runIn(ctx), s, log) }
+// Add records a failure that an engine has seen in the run of a context, unless the driver has recorded it already. After a shortage, such as a
+// full disk, it records nothing: only the driver can tell whether a crash came first.
+func (b *Build) Add(ctx context.Context, s failure.Signature, log string) {
+	if resources.Short(ctx) == nil {
+		b.add(runIn(ctx), s, log)
+	}
+}
 
 func (b *Build) add(run *Run, s failure.Signature, log string) {
 	if s == "" || !run.note(b, s) {

@@ -96,6 +96,7 @@ type Node struct {
 	spare           *oracle.Port // an extra bus port if the case asks for one, or nil
 	release         func()
 	complained      atomic.Bool // the server has logged that its disk is full
+	lackedRoom      atomic.Bool // a check has found that the disk is full
 }
 
 // Name implements oracle.Node.

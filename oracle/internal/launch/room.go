@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/slotdiff/slotdiff/internal/resources"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // A server on a full disk exits, refuses writes or fails to replicate, and is not to blame for it. Only the disk can show that, never the server: the
@@ -19,9 +20,17 @@ var complaints = [][]byte{[]byte("o space left on device"), []byte("uota exceede
 
 // CheckDisk checks the disk of the node's files. A driver calls it when a server has ended, before anybody learns of that.
 func (n *Node) CheckDisk() {
-	if n.dir != "" {
-		resources.CheckDisk(filepath.Dir(n.dir)) // cases look at what the node's own directory has
+	if n.dir != "" && resources.CheckDisk(filepath.Dir(n.dir)) { // cases look at what the node's own directory has
+		n.lackedRoom.Store(true)
 	}
+}
+
+// ExitError is [oracle.NewExitError] for this node, after [Node.CheckDisk]. An exit on a full disk is no crash, whatever its log says: a server may
+// well panic when it cannot write.
+func (n *Node) ExitError(status, log string) *oracle.ExitError {
+	exit := oracle.NewExitError(n.Name(), status, log)
+	exit.Crashed = exit.Crashed && !n.lackedRoom.Load()
+	return exit
 }
 
 // CheckComplaint checks the disk of the node's files if a part of its log says for the first time that the disk is full.
@@ -30,8 +39,8 @@ func (n *Node) CheckComplaint(log []byte) {
 		return
 	}
 	for _, text := range complaints {
-		if bytes.Contains(log, text) && !n.complained.Swap(true) {
-			resources.CheckRoom(filepath.Dir(n.dir), ampleRoom)
+		if bytes.Contains(log, text) && !n.complained.Swap(true) && resources.CheckRoom(filepath.Dir(n.dir), ampleRoom) {
+			n.lackedRoom.Store(true)
 		}
 	}
 }
