@@ -66,6 +66,8 @@ type Bug struct {
 	Status Status
 	// lacksStatus is set if its record names no status. Status is then [Open].
 	lacksStatus bool
+	// statedLines is how many lines its reproducer has according to its record. It is zero if the record does not say.
+	statedLines int
 	Fuzzer      string
 	// Cause is the key of its finding. Signature identifies a crash, a hang or a broken check. [Bug.IsShownBy] compares them.
 	Cause     string

@@ -51,6 +51,36 @@ func TestDamagedFolderHidesNoReturn(t *testing.T) {
 	}
 }
 
+// The search may never meet a fixed bug again, so its reproducer must not pass for lack of its last steps.
+func TestReproducerThatIsCutShortIsReported(t *testing.T) {
+	dir, found := t.TempDir(), crashOn("PING", "GET")
+	campaign(t, dir, "1", replayer{}, found)
+	campaign(t, dir, "2", replayer{})
+	folder := Folders(dir)[0]
+	for cut := range len(found.Text) {
+		setuptest.Write(t, filepath.Join(folder, Trace.File()), found.Text[:cut])
+		if news := load(t, dir, "3").News(); news.Unreadable == 0 {
+			t.Errorf("cut at %d: %s", cut, news.Headline())
+		}
+	}
+	setuptest.Write(t, filepath.Join(earlierDir(folder, found.Text), Trace.File()), found.Text)
+	setuptest.Write(t, filepath.Join(folder, Trace.File()), crashOn("GET").Text)
+	if got := load(t, dir, "3").News().Problems; got != nil {
+		t.Errorf("after a kill between a reduced reproducer and its record: %q", got)
+	}
+}
+
+func TestDeletedBugIsNewAgain(t *testing.T) {
+	dir := t.TempDir()
+	campaign(t, dir, "1", replayer{}, crashOn("GET"))
+	if err := os.RemoveAll(Folders(dir)[0]); err != nil {
+		t.Fatal(err)
+	}
+	if got := campaign(t, dir, "1", replayer{}, crashOn("GET")); got != "1 new, 0 fixed, 0 open" {
+		t.Error(got)
+	}
+}
+
 func TestFoldersThatAreNoBugsAreLeftAlone(t *testing.T) {
 	dir := stored(t, "")
 	for _, file := range []string{".git/repro.trace", ".partial-get/bug.txt", "notes/plan.txt", "LICENSE", unclearDir + "/.DS_Store"} {

@@ -31,9 +31,12 @@ const timelineFile = "timeline.html"
 // variantsDir, in a bug's folder, has a folder for each further reproducer.
 const variantsDir = "variants"
 
+// earlierFolder, in a bug's folder, has each [earlierDir].
+const earlierFolder = "earlier"
+
 // earlierDir returns where a bug's folder keeps a reproducer that has been reduced since.
 func earlierDir(folder string, text []byte) string {
-	return filepath.Join(folder, "earlier", digestOf(text))
+	return filepath.Join(folder, earlierFolder, digestOf(text))
 }
 
 func digestOf(text []byte) string { return fmt.Sprintf("%.4x", sha256.Sum256(text)) }
@@ -124,8 +127,23 @@ func (b *Bug) checkComplete(dir string) error {
 		return fmt.Errorf("%s: the reproducer is missing; restore it, or delete the folder", dir)
 	case b.hasInput() && KindOf(b.Text) == "":
 		return fmt.Errorf("%s: the reproducer is empty or cut short; restore it, or delete the folder", filepath.Join(dir, b.Kind.File()))
+	case b.hasInput() && linesIn(b.Text) < b.statedLines && !b.recordLagsBehind(dir):
+		return fmt.Errorf(`%s: the reproducer has only %d of its %d lines; restore it, or delete "lines" from %s if you have shortened it`,
+			filepath.Join(dir, b.Kind.File()), linesIn(b.Text), b.statedLines, RecordFile)
 	}
 	return nil
+}
+
+// linesIn counts the complete lines of a text, so that a cut at any byte lowers the count.
+func linesIn(text []byte) int { return bytes.Count(text, []byte("\n")) }
+
+// recordLagsBehind reports whether the record has the length of an earlier reproducer. A kill leaves that if it comes after a reduced one is written.
+func (b *Bug) recordLagsBehind(dir string) bool {
+	root := filepath.Join(dir, earlierFolder)
+	return namesIn(root, func(folder string) bool {
+		text, err := readText(filepath.Join(folder, b.Kind.File()))
+		return err == nil && linesIn(text) == b.statedLines
+	}) != nil
 }
 
 func (b *Bug) readRecord(dir string) error {

@@ -49,7 +49,8 @@ func (b *Bug) fields() []field {
 		textField("note", &b.Note),
 		textField("known as", &b.Row),
 		{"rate", fmt.Sprintf("%d of %d", b.Hits, b.Runs), b.setRate},
-		b.passesField(),
+		countField("passes", b.Passes, &b.Passes),
+		countField("lines", linesIn(b.Text), &b.statedLines),
 		{"reduced", string(reduced), func(value string) error {
 			b.Reduced = Answer(asWord(value)) == Yes
 			return textField("", &reduced, Yes, No).set(value)
@@ -100,17 +101,18 @@ func (b *Bug) setDuplicateOf(value string) error {
 	return nil
 }
 
-func (b *Bug) passesField() field {
-	f := field{name: "passes", set: func(value string) error {
+// countField is a number that has no line in the record while it is zero.
+func countField(name string, shown int, to *int) field {
+	f := field{name: name, set: func(value string) error {
 		n, err := strconv.ParseUint(cmp.Or(value, "0"), 10, 31)
 		if err != nil {
 			return errors.New("want a number")
 		}
-		b.Passes = int(n)
+		*to = int(n)
 		return nil
 	}}
-	if b.Passes > 0 {
-		f.value = strconv.Itoa(b.Passes)
+	if shown > 0 {
+		f.value = strconv.Itoa(shown)
 	}
 	return f
 }
