@@ -34,6 +34,9 @@ var panicText = regexp.MustCompile(`panic:[a-z ]+`)
 // inspect crashes if that is what a read from the bus does to the server. With the kind bus-panic, a packet has the text of the panic.
 func (p *proxy) inspect(read []byte) []byte {
 	p.countRequests(read)
+	if p.Fault.Trigger != "" && p.isDue(read) {
+		p.fail()
+	}
 	const typeAt = 13 // its low byte
 	if len(read) > typeAt && bytes.HasPrefix(read, []byte("RCmb")) && p.Crashes == "packet "+bus.Type(read[typeAt]).String() {
 		p.crash()

@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -45,6 +46,9 @@ type Server struct {
 	// Reply is the number of the one reply that is dropped, garbled or delayed, counted over all servers from the first request that
 	// has Trigger.
 	Reply int64
+
+	// Fault is the fault of the kind [Witnessed] (witness.go).
+	Fault Fault
 
 	// These are the faults of a young server (young.go).
 
@@ -119,7 +123,9 @@ type proxy struct {
 	requests atomic.Int64
 	frozen   sync.RWMutex
 
-	slow, inMulti, assigned, operated, locked atomic.Bool
+	slow, inMulti, assigned, operated, locked, contradicts atomic.Bool
+
+	contradicted sync.Once
 }
 
 // Serve starts the server from a configuration file, and does not return.
@@ -127,6 +133,9 @@ func (s Server) Serve(conf string) {
 	if s.Kind == "hostile-log" {
 		fmt.Printf("::error title=LOG::injected\n%s\n  ::stop-commands::x\n", hostile)
 		os.Exit(1)
+	}
+	if s.Kind == Witnessed {
+		runtime.GOMAXPROCS(1) // tests start it thousands of times, and idle threads cost processor time
 	}
 	text, err := os.ReadFile(conf)
 	check(err)
@@ -151,10 +160,15 @@ func (s Server) Serve(conf string) {
 	if p.Kind != "no-bus" { // without a bus, the probe of every run waits for four seconds
 		listen(directive(text, "cluster-port", port+10000), p.relayBus)
 	}
-	if p.Kind != "" {
-		listen(port, p.relayBytes)
-	} else {
+	switch p.Kind {
+	case "":
 		listen(port, p.relayCommands)
+	case Witnessed:
+		p.count(Starts)
+		go endWithParent()
+		listen(port, p.relayWitnessed)
+	default:
+		listen(port, p.relayBytes)
 	}
 	fmt.Println("Ready to accept connections")
 	select {}
