@@ -18,6 +18,7 @@ jobs:
           - repeats
           - race
           - faults
+          - chains
           - fuzz node
           - fuzz redis@8.6
           - fuzz valkey@9.1

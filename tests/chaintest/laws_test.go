@@ -1,0 +1,123 @@
+//go:build slow
+
+package chaintest
+
+import (
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/tests/faulty"
+)
+
+const (
+	firstLaw  = "if only the target has failed, the chain does not end green"
+	secondLaw = "if the witness has nothing, no step exits with 1"
+)
+
+// exception lets a chain end green in spite of one line of the witness. Each must have its sentence in docs/reference/verdicts.md.
+type exception struct {
+	name   string
+	covers func(u *user, f *sighting) bool
+}
+
+var exceptions = []exception{
+	{
+		// A wrong answer is not a failure. In a case, a reply that is not RESP is only that.
+		"a wrong answer in a case",
+		func(u *user, f *sighting) bool { return f.Effect == faulty.Garbling && u.Engine.isRun() },
+	},
+	{
+		// A process that gets SIGKILL cannot write down what it has not yet noticed.
+		"killed before it could note the failure",
+		func(_ *user, f *sighting) bool { return f.step.stoppedBy == byKill && !f.couldBeNoted },
+	},
+	{
+		// Silence is a hang only once it has lasted its limit. slotdiff ends a server that it has found to hang, so one that was still there
+		// at the stop had not got that far.
+		"stopped before the hang had lasted its limit",
+		func(_ *user, f *sighting) bool {
+			wasThere := func(at time.Time) bool { return !at.IsZero() && (f.goneAt.IsZero() || f.goneAt.After(at)) }
+			return f.Effect == faulty.Hanging && (wasThere(f.step.stoppedAt) || wasThere(f.step.deadline))
+		},
+	},
+	{
+		// With --bugs, an unconfirmed failure waits for a later campaign that sees it too, and passes meanwhile.
+		"with --bugs, unconfirmed and not seen on a later night",
+		func(u *user, f *sighting) bool {
+			hadNoLaterNight := f.step == u.last() && u.sightings[0].step == f.step
+			return u.Bugs && u.needsRerun(f) && (len(u.sightings) == 1 || hadNoLaterNight)
+		},
+	},
+	{
+		// With --new, a failure in the swarm that hardly ever repeats passes, until the target meets it a third time.
+		"with --new, met less than three times in the swarm",
+		func(u *user, _ *sighting) bool {
+			return u.Reference == build && u.Engine.has("swarm") && len(u.sightings) < 3
+		},
+	},
+	{
+		// In a merge, the newest result of each case wins, so that a shard can be rerun. The user has been told of the older one.
+		"reported, and then replaced by a rerun of the whole job",
+		func(u *user, f *sighting) bool { return !u.Bugs && f.step.hasReported() && f.step.isRepeated },
+	},
+}
+
+// needsRerun reports whether a campaign must see a failure again to confirm it. Without --new, a crash needs no rerun, and a hang needs one
+// only in the swarm.
+func (u *user) needsRerun(f *sighting) bool {
+	switch {
+	case u.Reference == build:
+		return true
+	case f.Effect == faulty.Hanging:
+		return u.Engine.has("swarm")
+	}
+	return f.Effect != faulty.Crashing
+}
+
+func (u *user) last() *step { return u.steps[len(u.steps)-1] }
+
+func (s *step) hasReported() bool { return s.code == exitFailed || s.code == exitInconclusive }
+
+// endsGreen reports whether the user is left to believe that all is well. A merge has the last word. Nights do not, because a bug fails only
+// the night that announces it: they are green if each has passed, or was stopped by a signal and has reported nothing.
+func (u *user) endsGreen() bool {
+	if !u.Bugs {
+		return u.last().code == exitPassed
+	}
+	return !slices.ContainsFunc(u.steps, func(s *step) bool {
+		return !s.isEarlier && (s.hasReported() || s.code != exitPassed && s.stoppedBy == notStopped)
+	})
+}
+
+// ruling is what the laws say about a chain.
+type ruling struct {
+	// law is the law that applies. It is empty if the reference has failed, or if exceptions cover every line of the witness.
+	law      string
+	isBroken bool
+	// excusedBy names the exceptions without which the chain would be broken.
+	excusedBy []string
+}
+
+func (u *user) rule() ruling {
+	ofReference, err := u.reference.Sightings()
+	check(u.t, err)
+	if len(ofReference) > 0 {
+		return ruling{}
+	}
+	if len(u.sightings) == 0 {
+		return ruling{law: secondLaw, isBroken: slices.ContainsFunc(u.steps, func(s *step) bool { return s.code == exitFailed })}
+	}
+	var names []string
+	for _, f := range u.sightings {
+		i := slices.IndexFunc(exceptions, func(e exception) bool { return e.covers(u, f) })
+		if i < 0 {
+			return ruling{law: firstLaw, isBroken: u.endsGreen()}
+		}
+		names = append(names, exceptions[i].name)
+	}
+	if !u.endsGreen() {
+		return ruling{}
+	}
+	slices.Sort(names)
+	return ruling{excusedBy: slices.Compact(names)}
+}
