@@ -81,17 +81,18 @@ var (
 
 	inCases   = []trigger{{marker, 3}, {marker, 3}, command("PING", 10), command("SET", 3)}
 	inTraffic = []trigger{command("SET", 10), command("PING", 30), command("INFO", 30)}
+	inStreams = []trigger{command("APPEND", 10), command("INCRBY", 10), command("SET", 60)}
 	inPackets = []trigger{{"RCmb", 100}, command("PING", 50)}
 )
 
 // engines has a weight for each engine. The cheap ones are the frequent ones.
 var engines = []weighted[engine]{
 	{24, engine{"run cases/a.case cases/b.case cases/c.case cases/d.case", false, []reference{recorded, recorded, trusted, build}, ofAnything, inCases, 150}},
-	{7, engine{"fuzz swarm", false, alone, ofReplies, inTraffic, 500}},
-	{4, engine{"fuzz commands --only string", true, live, ofReplies, inTraffic, 300}},
-	{3, engine{"fuzz cases", true, live, ofCases, inTraffic, 300}},
+	{8, engine{"fuzz swarm", false, alone, ofReplies, inTraffic, 500}},
+	{3, engine{"fuzz commands --only string", false, live, ofReplies, inStreams, 600}},
+	{2, engine{"fuzz cases", true, live, ofCases, inTraffic, 800}},
 	{3, engine{"fuzz garbage", true, []reference{none, none, build}, fatal, inPackets, 300}},
-	{2, engine{"fuzz bus", true, alone, fatal, inPackets, 300}},
+	{1, engine{"fuzz bus", true, alone, fatal, inPackets, 300}},
 	{1, engine{"fuzz sweep", true, live, ofCases, inTraffic, 300}},
 	{1, engine{"fuzz cluster --replicas 0 --faults none", false, []reference{none}, fatal, inTraffic, 500}},
 	{2, engine{"fuzz --fuzzers swarm,commands", true, live, fatal, inTraffic, 1000}},

@@ -14,6 +14,9 @@ const (
 	secondLaw = "if the witness has nothing, no step exits with 1"
 )
 
+// longestSilence is the longest limit on a silent server that the manual gives, 20 seconds, and half as much again for a busy machine.
+const longestSilence = 30 * time.Second
+
 // exception lets a chain end green in spite of one line of the witness. Each must have its sentence in docs/reference/verdicts.md.
 type exception struct {
 	name   string
@@ -37,7 +40,8 @@ var exceptions = []exception{
 		"stopped before the hang had lasted its limit",
 		func(_ *user, f *sighting) bool {
 			wasThere := func(at time.Time) bool { return !at.IsZero() && (f.goneAt.IsZero() || f.goneAt.After(at)) }
-			return f.Effect == faulty.Hanging && (wasThere(f.step.stoppedAt) || wasThere(f.step.deadline))
+			isShort := f.goneAt.Sub(f.seenAt) < longestSilence
+			return f.Effect == faulty.Hanging && isShort && (wasThere(f.step.stoppedAt) || wasThere(f.step.deadline))
 		},
 	},
 	{

@@ -93,6 +93,9 @@ func play(t *testing.T, c chain, p programs) *user {
 		return u
 	}
 	for night := range laterNights {
+		if len(u.sightings) > 0 && !u.endsGreen() {
+			break // no later night can break a law
+		}
 		u.run(u.arguments(2+night, 0), stop{})
 	}
 	return u

@@ -56,6 +56,8 @@ type step struct {
 type sighting struct {
 	faulty.Sighting
 	step *step
+	// seenAt is when the test has read the line.
+	seenAt time.Time
 	// goneAt is when the process was first found to be reaped, and startsThen is how many servers had started by then.
 	goneAt     time.Time
 	startsThen int64
@@ -159,7 +161,7 @@ func (u *user) watch(s *step) {
 		return
 	}
 	for _, line := range lines[len(u.sightings):] {
-		u.sightings = append(u.sightings, &sighting{Sighting: line, step: s})
+		u.sightings = append(u.sightings, &sighting{Sighting: line, step: s, seenAt: time.Now()})
 	}
 	starts := u.target.Count(faulty.Starts)
 	for _, f := range u.sightings {
