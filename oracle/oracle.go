@@ -10,6 +10,7 @@ package oracle
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"strconv"
@@ -183,6 +184,9 @@ type StartError struct {
 	// Dir is the node's temporary directory; it may be empty.
 	Dir string
 }
+
+// ErrSilent is part of a [StartError] if the server listens, and has not answered in all the time that a start may take.
+var ErrSilent = errors.New("it accepts connections but does not answer PING")
 
 // OfServer reports whether a server had been started or was already running, so that it may be to blame. Otherwise the machine or the
 // driver is.

@@ -65,7 +65,7 @@ func (r *opened) campaignOptions() campaign.Options {
 		ReduceBudget: r.ReduceBudget, FailuresOnly: r.FailuresOnly, Flags: append(r.Rules.BaselineWords(), r.Rules.FeatureWords()...),
 	}
 	opts.Triage.OracleFlag, opts.Triage.TargetFlag = r.Servers.Named()
-	opts.Triage.Seal = r.Seal
+	opts.Triage.Seal, opts.Triage.Rows = r.Seal, r.rows
 	if r.Servers.Control {
 		opts.Triage.Command = "control"
 	}
@@ -76,7 +76,7 @@ func (r *opened) campaignOptions() campaign.Options {
 func (c selected) scheduleOptions() campaign.Options {
 	out := c.Output
 	return campaign.Options{
-		Turn: c.turn, Seed: c.Seed, Shard: c.shard, Duration: c.Duration, Execs: c.Execs, UntilFinding: c.UntilFinding, Resume: c.Resume,
+		Turn: c.turn, Seed: c.Seed, Shard: c.shard, Duration: c.Duration, Execs: c.Execs, UntilFinding: c.UntilFinding, Resume: c.Resume, Start: c.start,
 		Dir: out.Dir, Out: out.Stdout, JSON: out.Format == "json", Brief: !out.Verbose, Terminal: reporting.IsTerminal(out.Stdout),
 	}
 }

@@ -78,20 +78,20 @@ func (o Options) needsReference(f Fuzzer) bool {
 }
 
 // openServers opens the target and the reference. In text format, it prints a headline that names them.
-func (o Options) openServers(ctx context.Context, needsReference bool) (s openSides, err error) {
-	base, err := o.Servers.BaseCommit(ctx)
+func (c selected) openServers(ctx context.Context, needsReference bool) (s openSides, err error) {
+	base, err := c.Servers.BaseCommit(ctx)
 	if err != nil {
 		return s, err
 	}
-	s.change = o.Servers.ChangeSince(ctx, base, o.Output.Warn)
-	if s.suite, err = o.Servers.OpenForFuzzing(ctx, o.Rules, needsReference, o.Output.Status()); err != nil {
+	s.change = c.Servers.ChangeSince(ctx, base, c.Output.Warn)
+	if s.suite, err = c.Servers.OpenForFuzzing(ctx, c.Rules, needsReference, c.start.Failures(), c.Output.Status()); err != nil {
 		return s, err
 	}
-	if o.BugsDir != "" {
-		s.commit = o.Servers.TargetCommit(s.suite.Context(ctx), s.suite.Target)
+	if c.BugsDir != "" {
+		s.commit = c.Servers.TargetCommit(s.suite.Context(ctx), s.suite.Target)
 	}
-	if o.Output.Format == "text" {
-		fmt.Fprintln(o.Output.Stdout, safetext.Lines(o.headline(s.suite)))
+	if c.Output.Format == "text" {
+		fmt.Fprintln(c.Output.Stdout, safetext.Lines(c.headline(s.suite)))
 	}
 	return s, nil
 }

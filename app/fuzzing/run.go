@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/app/setup/reporting"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/campaign/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 )
 
@@ -34,6 +35,12 @@ func Run(ctx context.Context, o Options, f Fuzzer) (sum *campaign.Summary, err e
 			err = c.recordFailure(f.Name, err)
 		}
 	}()
+
+	unmark, err := c.mark(ctx, f.Name)
+	if err != nil {
+		return nil, exit.Prefixed("fuzz "+f.Name, err)
+	}
+	defer func() { err = errors.Join(err, unmark()) }()
 
 	ctx, r, err := open(ctx, c, f) // the baselines, the servers and the seed cases
 	if err != nil {
@@ -62,6 +69,25 @@ type selected struct {
 	bugs  *bugs.Collection
 	// began is when the command started. The time of --max-time counts from then.
 	began time.Time
+	// start is nil for a fuzzer of a combined campaign, and rows without --bugs.
+	start *campaign.Start
+	rows  *triage.RowStore
+}
+
+// mark marks the campaign's start, and has the target's failures stored from now on. The caller calls end when the command is over.
+func (c *selected) mark(ctx context.Context, engine string) (end func() error, err error) {
+	if c.combined != nil {
+		c.rows = c.combined.rows
+		return func() error { return nil }, nil
+	}
+	if c.start, err = campaign.Begin(c.Output.Dir, c.Resume, engine, c.shard, c.began); err != nil {
+		return nil, err
+	}
+	c.rows = triage.StoreRows(c.start.Failures(), c.bugs.ForCampaign(), c.Rules.Policy().ReferenceKind)
+	return func() error {
+		c.rows.Close()
+		return c.start.Close(ctx.Err() != nil)
+	}, nil
 }
 
 // selectEpisodes is the first phase: it checks the flags, and loads the known bugs. Without --bugs, a campaign keeps its collection of bugs in memory

@@ -44,8 +44,14 @@ func RunInTurns(ctx context.Context, o Options, t Turns) (err error) {
 		return fmt.Errorf("fuzz: --fuzzers %s: want some of %s, each once", strings.Join(t.Names, ","), strings.Join(Order, ", "))
 	}
 
+	unmark, err := c.mark(ctx, campaign.Combined)
+	if err != nil {
+		return c.recordFailure(campaign.Combined, fmt.Errorf("fuzz: %w", err))
+	}
+	defer func() { err = errors.Join(err, unmark()) }()
+
 	r, began := &opened{selected: c}, time.Now()
-	if r.openSides, err = o.openServers(ctx, o.Servers.Oracle != servers.None && !slices.Equal(chosen, []string{"swarm"})); err != nil {
+	if r.openSides, err = c.openServers(ctx, o.Servers.Oracle != servers.None && !slices.Equal(chosen, []string{"swarm"})); err != nil {
 		return c.recordFailure(campaign.Combined, fmt.Errorf("fuzz: %w", err))
 	}
 	defer func() { err = errors.Join(err, r.close()) }()
@@ -64,7 +70,7 @@ func executeInTurns(ctx context.Context, r *opened, t Turns, chosen []string, se
 		opts.Duration = CombinedDuration
 	}
 	opts.SetUp, opts.Triage.Oracle, opts.Triage.Bugs = setUp, r.suite.Oracle, r.bugs.ForCampaign()
-	opts.LeftOut = map[string]string{}
+	opts.Target, opts.LeftOut = r.suite.Target.Identity(), map[string]string{}
 	isShort := opts.Duration > 0 && opts.Duration < shortCampaign && !t.Named
 	for _, name := range chosen {
 		switch {

@@ -43,10 +43,11 @@ func Merge(o Options, roots []string) error {
 	if err := o.Rules.Check(); err != nil {
 		return err
 	}
-	dirs, err := evidence.FindRuns(roots...)
+	found, err := evidence.FindRuns(roots...)
 	if err != nil {
 		return fmt.Errorf("merge: %w", err)
 	}
+	dirs := found.Finished
 	for _, dir := range dirs {
 		if err := fileutil.CheckContained(dir); err != nil {
 			return fmt.Errorf("merge: %w", err)
@@ -71,18 +72,18 @@ func Merge(o Options, roots []string) error {
 		return err
 	}
 	if areCampaigns {
-		return o.mergeCampaigns(dirs)
+		return o.mergeCampaigns(found)
 	}
-	return o.mergeRuns(rules, dirs)
+	return o.mergeRuns(rules, found)
 }
 
-func (o Options) mergeRuns(rules *gate.Gate, dirs []string) error {
+func (o Options) mergeRuns(rules *gate.Gate, found evidence.Found) error {
 	var notes []string
 	var problems error
 	opts := evidence.Options{
 		Dir: o.Output.Dir, Args: o.Args, Policy: o.Rules.Policy(), Render: report.HTML, Markdown: report.Markdown, Table: report.Compatibility,
 	}
-	dir, sum, err := evidence.Merge(dirs, opts, func(sum *evidence.Summary) {
+	dir, sum, err := evidence.Merge(found, opts, func(sum *evidence.Summary) {
 		sum.Unselected = selection.Unselected(sum)
 		notes, problems = o.checkBaselines(rules, sum)
 		sum.ExitCode = outcome.ExitCode(outcome.Ending{Earlier: []int{sum.ExitCode}, StaleBaseline: errors.Is(problems, gate.ErrStale)})
@@ -105,8 +106,8 @@ func (o Options) checkBaselines(rules *gate.Gate, sum *evidence.Summary) (notes 
 	return rules.CheckMerged(sum, all)
 }
 
-func (o Options) mergeCampaigns(dirs []string) error {
-	sum, run, err := campaign.Merge(dirs, o.Output.Dir, time.Now(), o.Rules.Policy())
+func (o Options) mergeCampaigns(found evidence.Found) error {
+	sum, run, err := campaign.Merge(found, o.Output.Dir, time.Now(), o.Rules.Policy())
 	if err != nil {
 		return err
 	}
@@ -151,7 +152,7 @@ func MergeBugs(into string, dirs []string, stdout io.Writer) error {
 		if err := fileutil.CheckContained(dir); err != nil {
 			return fmt.Errorf("merge: %w", err)
 		}
-		if runs, _ := evidence.FindRuns(dir); runs != nil || tracker.IsFolder(dir) { // FindRuns fails if it finds no run, which is fine here
+		if runs, _ := evidence.FindRuns(dir); runs.Finished != nil || tracker.IsFolder(dir) { // FindRuns fails if it finds no run, which is fine here
 			return fmt.Errorf("merge: %s is no collection of bugs; with --bugs, name the directories that the shards were given as --bugs", dir)
 		}
 	}

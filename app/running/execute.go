@@ -38,9 +38,8 @@ type executed struct {
 	// accepting has a second result for each case that differed, from a run in which its differences were accepted. A CI job is offered a baseline
 	// that is made from these results.
 	accepting []*verdict.Result
-	// entries has an entry for each case, episode, trial and failure that the run has planned or seen. An entry that is still open has no outcome,
-	// and makes the run incomplete.
-	entries register.Entries
+	// unruled has the failures of the target that have had no trial.
+	unruled []register.Entry
 	// crashSteps maps the cause of each new crash to the fewest steps that were found to reproduce it.
 	crashSteps map[string]string
 	untested   *evidence.Untested
@@ -60,7 +59,7 @@ func execute(ctx context.Context, r *opened) *executed {
 	settings, hideCounters := r.caseSettings(e.out, log.finished)
 	defer hideCounters()
 	began := time.Now()
-	settings.Added, settings.Entries = r.addedNames(ctx), &e.entries
+	settings.Added, settings.Entries = r.addedNames(ctx), &r.carrier.Entries
 	fuzzers := r.beginFuzzers(ctx, settings, e.out)
 	e.cases = r.suite.Run(ctx, r.Cases, fuzzers.Overlapping(ctx, settings, len(r.Cases)))
 	fuzzers.AwaitSearch(e.cases)
@@ -83,7 +82,7 @@ func execute(ctx context.Context, r *opened) *executed {
 	e.fuzzers, errs[2] = fuzzers.Finish(ctx, e.cases)
 	e.tests, errs[3] = r.Tests.Run(ctx, r.suite)
 	e.untested = r.search.WithHits(e.untested)
-	e.entries.OpenUnruled(register.Of(r.suite.Oracle, r.suite.Target))
+	e.unruled = r.carrier.Unruled()
 
 	e.problems, e.unwritten = errors.Join(errs[:]...), log.finish(slices.Concat(e.stray.parts, e.fuzzers.Parts, e.tests))
 	for _, res := range e.accepting {
@@ -120,7 +119,7 @@ func (r *opened) addedNames(ctx context.Context) addition.Names {
 
 func (r *opened) beginFuzzers(ctx context.Context, cases gate.Run, out report.Printer) fuzzphase.Phases {
 	return fuzzphase.Begin(ctx, r.episodes, fuzzphase.Options{
-		Change: r.change, Clock: r.Rules.Clock, Suite: r.suite, Cases: cases, Out: out,
+		Change: r.change, Clock: r.Rules.Clock, Suite: r.suite, Cases: cases, Out: out, Apart: r.carrier.Apart,
 		Campaign:       campaign.Options{FailFlaky: r.Rules.FailFlaky, Triage: r.triageOptions()},
 		AllowAdditions: r.Rules.AllowAdditions, MeasuresCoverage: r.search.HasCounters(), Public: r.Output.IsPublic(),
 	})

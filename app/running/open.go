@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/slotdiff/slotdiff/app/coverage/untested"
 	"github.com/slotdiff/slotdiff/app/running/salvage"
@@ -16,7 +17,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/catalog"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/evidence/mark"
 	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -32,8 +35,11 @@ type opened struct {
 	Selection
 	suite  *gate.Suite
 	search *untested.Search
-	dir    *evidence.Run
-	builds evidence.Builds
+	// carrier has the run's failures and entries. start is its directory before the servers are open, and dir after that.
+	carrier *register.Carrier
+	start   *evidence.Start
+	dir     *evidence.Run
+	builds  evidence.Builds
 	// change is the diff of the target's source since the reference's commit. The swarm favors the commands and directives that the diff names. It may
 	// be empty.
 	change string
@@ -56,11 +62,15 @@ func open(ctx context.Context, o Options, s Selection) (_ context.Context, _ *op
 	if ctx, err = servers.Isolate(ctx, r.Cases, r.Output.Stderr, r.Servers.Oracle, r.Servers.Target); err != nil {
 		return nil, nil, err
 	}
-	defer func() {
+	r.carrier = register.NewCarrier(s.rest.open, s.episodes.Bus.Searches())
+	if r.start, err = evidence.Begin(o.Output.Dir, mark.Mark{Command: o.Command, Shard: o.Shard, TakenOver: s.rest.takenOver}, time.Now(), r.carrier); err != nil {
+		return nil, nil, err
+	}
+	defer func(ctx context.Context) {
 		if err != nil {
-			err = errors.Join(err, r.close())
+			err = errors.Join(err, r.close(), r.start.Abandon(ctx.Err() != nil))
 		}
-	}()
+	}(ctx)
 	base, err := r.openServers(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -143,6 +153,7 @@ func (r *opened) openServers(ctx context.Context) (*linecov.Base, error) {
 	if r.Command == commandRun {
 		sides.Oracle = r.Servers.Oracle // keep --oracle none, so that it is refused and not taken for the recording
 	}
+	sides.Failures = r.carrier.Main
 	sides.Counters, sides.Breakpoints = r.search.Instruments()
 	r.suite, err = rules.Open(ctx, sides)
 	return base, err
@@ -220,7 +231,7 @@ func (r *opened) completeCases(ctx context.Context) (err error) {
 func (r *opened) evidenceOptions(ctx context.Context) evidence.Options {
 	target := gate.WithDigest(r.suite.Target.Identity())
 	o := evidence.Options{
-		Dir: r.Output.Dir, Command: r.Command, Args: r.Args, Seal: r.Seal, Seed: r.Seed, BuiltIn: !fileutil.InCheckout(), Recorded: r.suite.Recorded(),
+		Dir: r.Output.Dir, Start: r.start, Command: r.Command, Args: r.Args, Seal: r.Seal, Seed: r.Seed, BuiltIn: !fileutil.InCheckout(), Recorded: r.suite.Recorded(),
 		Target: &target, TargetFlags: append(r.Rules.FeatureWords(), transport.Flags(ctx)...),
 		AllowNet: loopback.In(ctx).Nets(), Baseline: r.Rules.Baselines, Policy: r.Rules.Policy(),
 		Render: report.HTML, Markdown: report.Markdown, Table: report.Compatibility,

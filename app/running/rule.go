@@ -30,7 +30,7 @@ func rule(r *opened, e *executed) ruling {
 	dir, sum, err := r.dir.Finish(func(sum *evidence.Summary) {
 		problems := r.summarize(e, sum)
 		notes, unsaved := r.saveBaselines(e, sum)
-		noteUnfinished(e, sum)
+		r.noteUnfinished(e, sum)
 		ruled.notes, ruled.problems = notes, errors.Join(e.problems, problems, unsaved)
 		sum.ExitCode = outcome.ExitCode(r.ending(e, sum, ruled.problems))
 	})
@@ -43,7 +43,7 @@ func (r *opened) ending(e *executed, sum *evidence.Summary, problems error) outc
 	return outcome.Ending{
 		Cases:         &sum.Outcomes,
 		Policy:        sum.Policy,
-		EmptyShard:    r.Shard != "" && len(r.Cases)+len(e.tests)+len(e.fuzzers.Parts) == 0,
+		EmptyShard:    r.Shard != "" && len(r.Cases)+len(sum.Cases) == 0,
 		StaleBaseline: errors.Is(problems, gate.ErrStale),
 		Unreached:     errors.Is(problems, untested.ErrUnreached),
 		Incomplete:    sum.Interrupted || r.Invalid != nil || problems != nil || e.unwritten != nil,
@@ -77,12 +77,14 @@ func (r *opened) saveBaselines(e *executed, sum *evidence.Summary) (notes []stri
 
 // noteUnfinished adds to sum what was left out or is still undecided. If any planned case or episode, or any trial, still has no outcome, it marks
 // the run as interrupted, because that must not pass.
-func noteUnfinished(e *executed, sum *evidence.Summary) {
+func (r *opened) noteUnfinished(e *executed, sum *evidence.Summary) {
 	sum.LeftOut = slices.Concat(sum.LeftOut, e.stray.skipped, e.fuzzers.LeftOut)
-	sum.Open = e.entries.StillOpen(register.KindTrial, register.KindCounter, register.KindFailure) // cases and episodes have their own fields
-	if e.entries.StillOpen() != nil || e.fuzzers.StoppedBy != "" {
-		sum.Interrupted, sum.Stopped = true, cmp.Or(sum.Stopped, e.cases.StoppedBy, e.fuzzers.StoppedBy)
+	entries := &r.carrier.Entries
+	if entries.StillOpen() == nil && e.unruled == nil && e.fuzzers.StoppedBy == "" {
+		return
 	}
+	sum.Interrupted, sum.Stopped = true, cmp.Or(sum.Stopped, e.cases.StoppedBy, e.fuzzers.StoppedBy)
+	sum.Open = append(entries.StillOpen(register.KindTrial, register.KindCounter), r.carrier.Left()...) // cases and episodes have their own fields
 }
 
 // isFullRun reports whether every case was selected and has finished. Only then does an unused baseline entry or mask prove to be unneeded.

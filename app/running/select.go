@@ -2,15 +2,11 @@ package running
 
 import (
 	"context"
-	"fmt"
-	"slices"
 
 	"github.com/slotdiff/slotdiff/app/running/fuzzphase"
 	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/app/setup/selection"
 	"github.com/slotdiff/slotdiff/harness/catalog"
-	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/evidence/overview"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
@@ -20,8 +16,8 @@ type Request struct {
 	Args               []string
 	Profiles, Commands []string
 	Mixes              scenario.Mixes
-	// RestOf is the directory of a stopped run (--rest-of). If it is not empty, only the cases and episodes that the stopped run left unfinished are
-	// selected.
+	// RestOf is the directory of a stopped or killed run (--rest-of). If it is not empty, only the cases and episodes that this run left unfinished
+	// are selected, and its open failures are judged.
 	RestOf string
 	// Failed is nil without --failed.
 	Failed *Failed
@@ -53,6 +49,7 @@ type Selection struct {
 	episodes fuzzphase.Plans
 	filter   selection.Filter
 	failed   *Failed
+	rest     rest
 	replay   *replayHooks
 	// id identifies the whole selection before it was split into shards, so that merge can check that the shards belong together. It is empty without
 	// --shard.
@@ -124,54 +121,6 @@ func (s *Selection) ofShard(o Options, all []*scenario.Case) []*scenario.Case {
 	}
 	s.id = selection.ID(all)
 	return catalog.Shard(all, o.shard().Index, o.shard().Count)
-}
-
-// keepRestOf narrows the selection to the cases and episodes that the stopped run in dir left unfinished.
-func (s *Selection) keepRestOf(dir string) error {
-	if s.everyProfile { // add the profiles valkey and tls; their cases stay only if the stopped run left them
-		gained, err := selection.OfProfiles(true, true)
-		if err != nil {
-			return err
-		}
-		s.Cases, s.everyProfile = append(s.Cases, gained...), false
-	}
-	sum, err := evidence.ReadSummary(dir)
-	if err != nil {
-		return fmt.Errorf("--rest-of: %w", err)
-	}
-	s.episodes.Resume(sum)
-	left := casesLeftBy(sum)
-	switch onlyEpisodes := len(left) == 0 && fuzzphase.HasLeftEpisodes(sum); {
-	case onlyEpisodes && (s.episodes.Swarm.Searches() || s.episodes.Bus.Searches()):
-		s.Cases, s.filter.Sheets = nil, false
-		return nil
-	case onlyEpisodes:
-		return fmt.Errorf("--rest-of %s: that run has left only episodes of the fuzzers; repeat its arguments", dir)
-	case len(left) == 0 && sum.Error != "":
-		return fmt.Errorf("--rest-of %s: that run ended before it knew its cases; repeat the command without --rest-of", dir)
-	case len(left) == 0:
-		return fmt.Errorf("--rest-of %s: that run got to all its cases", dir)
-	}
-	s.filter.Rest = left
-	s.Cases = slices.DeleteFunc(s.Cases, func(c *scenario.Case) bool { return !slices.Contains(left, c.Name()) })
-	if hasSheets := s.filter.Sheets && slices.ContainsFunc(left, selection.IsLive); len(s.Cases) == 0 && !hasSheets {
-		return fmt.Errorf("--rest-of %s: none of the cases that it left, such as %s, is selected; repeat that run's arguments",
-			dir, left[0])
-	}
-	return nil
-}
-
-// casesLeftBy returns the names of the cases that a stopped run left unfinished: those without a result, and those whose reruns had not yet settled
-// a failure, a difference or a differing counter.
-func casesLeftBy(sum *evidence.Summary) []string {
-	left := slices.Clone(sum.NotRun)
-	for _, e := range sum.Open {
-		hasResult := slices.ContainsFunc(sum.Cases, func(c evidence.CaseEntry) bool { return c.Case == e.Input })
-		if hasResult && !overview.IsOfFuzzer(e.Input) {
-			left = append(left, e.Input)
-		}
-	}
-	return left
 }
 
 // withInvalid returns err, which may be nil, together with the errors of the case files that were left out as invalid.

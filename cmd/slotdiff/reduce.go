@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -89,7 +90,7 @@ func reduceCase(ctx context.Context, o running.Options, c *scenario.Case, budget
 	if output, err = reducedFile(output, stem, scenario.Ext); err != nil {
 		return err
 	}
-	sides, err := o.Servers.OpenForFuzzing(ctx, o.Rules, !c.Header.TargetOnly, o.Output.Status())
+	sides, err := o.Servers.OpenForFuzzing(ctx, o.Rules, !c.Header.TargetOnly, register.New(), o.Output.Status())
 	if err != nil {
 		return fmt.Errorf("reduce: %w", err)
 	}

@@ -41,8 +41,8 @@ func IsCampaign(dir string) bool {
 // Merge combines the shards of a campaign in a new directory below root. It adds up totals and coverage, joins findings with the same
 // cause, and joins the corpora. If a shard ran twice, the newest counts. It also returns the campaign as a run, for reports. Only the
 // shards can be resumed, not the result. The reference is another build if policy or every shard says so.
-func Merge(dirs []string, root string, now time.Time, policy outcome.Policy) (*Summary, *evidence.Summary, error) {
-	parts, err := readParts(dirs)
+func Merge(found evidence.Found, root string, now time.Time, policy outcome.Policy) (*Summary, *evidence.Summary, error) {
+	parts, err := readParts(found)
 	if err != nil {
 		return nil, nil, fmt.Errorf("merge: %w", err)
 	}
@@ -154,19 +154,24 @@ func readPart(dir string) (p *part, err error) {
 }
 
 // readParts reads the shards, newest first, and rejects those that do not belong to one campaign.
-func readParts(dirs []string) (parts []*part, err error) {
-	for _, dir := range dirs {
+func readParts(found evidence.Found) (parts []*part, err error) {
+	for _, dir := range found.Finished {
 		p, err := readPart(dir)
 		if err != nil {
 			return nil, err
 		}
 		parts = append(parts, p)
 	}
-	// The name of a campaign's directory starts with the time.
-	slices.SortStableFunc(parts, func(a, b *part) int { return strings.Compare(filepath.Base(b.Dir), filepath.Base(a.Dir)) })
+	slices.SortStableFunc(parts, func(a, b *part) int { // the name of a campaign's directory starts with the time too
+		return cmp.Or(strings.Compare(b.StartedUTC, a.StartedUTC), strings.Compare(filepath.Base(b.Dir), filepath.Base(a.Dir)))
+	})
+	if err := evidence.CheckUnfinished(found.Unfinished, parts); err != nil {
+		return nil, err
+	}
 	if parts, err = evidence.Current(parts); err != nil {
 		return nil, err
 	}
+	stopped := evidence.WithOpenFailures(parts)
 	for _, p := range parts {
 		if err := evidence.SameWork(parts[0].Origin(), p.Origin()); err != nil {
 			return nil, err
@@ -178,6 +183,11 @@ func readParts(dirs []string) (parts []*part, err error) {
 		seen[p.Shard.String()] = true
 		return superseded
 	})
+	for _, p := range stopped {
+		if !slices.Contains(parts, p) {
+			return nil, fmt.Errorf("%s was stopped after it had seen the target fail: repeat its command with --resume %[1]s", p.dir)
+		}
+	}
 	return parts, evidence.SameBuild(parts)
 }
 
@@ -186,6 +196,8 @@ func (p *part) Origin() evidence.Origin {
 	return evidence.Origin{
 		Dir: p.dir, Shard: p.Shard.String(), Pipeline: p.Pipeline, Error: p.Error, Build: p.Build,
 		Work: [][2]string{{"engine", p.Engine}, {"oracle", p.Oracle}, {"target", p.Target}, {"seed", fmt.Sprint(p.Seed)}, {"corpus", p.Corpus}},
+
+		StartedUTC: p.StartedUTC, HasOpenFailures: p.Interrupted && p.Open != nil,
 	}
 }
 

@@ -50,6 +50,8 @@ type Options struct {
 	Dir string
 	// Resume is the directory or state.json of a campaign to continue. That campaign's seed and shard apply.
 	Resume string
+	// Start is the marked directory that [Begin] has returned for Dir and Resume. It may be nil.
+	Start *Start
 	// Triage configures how findings are confirmed. The campaign sets its Dir and OnFinding.
 	Triage triage.Options
 	// Target identifies the target. It defaults to the identity of Triage.Target, which is nil for an engine that starts no server.

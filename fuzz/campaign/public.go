@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/judge"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
@@ -55,7 +56,7 @@ func (s *Summary) public() *Summary {
 		SchemaVersion: s.SchemaVersion, PacketID: s.PacketID, Command: s.Command, Dir: s.Dir, Engine: s.Engine, Seed: s.Seed, Shard: s.Shard,
 		Merged: s.Merged, Missing: s.Missing, Corpus: s.Corpus, Oracle: s.Oracle, Target: s.Target, Control: s.Control,
 		Build: s.Build, Pipeline: s.Pipeline, Error: s.Error, TookMS: s.TookMS, Lives: s.Lives, Interrupted: s.Interrupted, Partial: s.Partial,
-		Unsuited: s.Unsuited, Untested: s.Untested,
+		Unsuited: s.Unsuited, Untested: s.Untested, StartedUTC: s.StartedUTC, Open: register.PublicFailures(s.Open),
 		Stream: s.Stream, Coverage: s.Coverage, Kept: s.Kept, Lacks: s.Lacks, Shares: s.Shares, Outcomes: s.Outcomes, Policy: s.Policy,
 		ExitCode: s.ExitCode, Withheld: maps.Clone(s.Withheld), Findings: []*triage.Finding{}, ByKind: map[cause.Kind]int{},
 		Totals: Totals{
@@ -77,7 +78,8 @@ func (s *Summary) public() *Summary {
 	for _, p := range s.replayedFailures() {
 		out.Withheld.Add(s.outcomeOf(p), 1)
 	}
-	if len(out.Findings) == len(s.Findings) && s.showsBugs() && s.showsRemarks() {
+	withholdsNothing := len(out.Findings) == len(s.Findings) && s.Open == nil
+	if withholdsNothing && s.showsBugs() && s.showsRemarks() {
 		return s
 	}
 	return out

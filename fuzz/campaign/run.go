@@ -171,10 +171,10 @@ func begin(eng Engine, opts Options) (*runner, error) {
 		r.state.Oracle, r.oracleName = o.Identity().String(), o.Identity().Short()
 	}
 	var err error
-	if opts.Resume != "" {
+	if opts.Resume != "" && !opts.Start.isEmpty() {
 		err = r.resume()
 	} else {
-		r.dir, err = newDir(opts.Dir, eng.Name(), r.start)
+		r.dir, err = opts.Start.newDir(opts.Dir, eng.Name(), r.start)
 	}
 	if err != nil {
 		return nil, err
@@ -184,7 +184,10 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	}
 	r.state.Lives++
 	r.state.Next = r.state.Shard.after(r.state.Next)
-	r.harvested = r.state.Next
+	r.harvested, r.state.Marked = r.state.Next, true
+	if err := errors.Join(opts.Start.use(evidence.Build(&r.target)), writeJSON(filepath.Join(r.dir, stateFile), &r.state)); err != nil {
+		return nil, err
+	}
 	if r.log, err = os.OpenFile(filepath.Join(r.dir, "log.jsonl"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {
 		return nil, fmt.Errorf("campaign: %w", err)
 	}
@@ -326,8 +329,7 @@ func (r *runner) end(interrupted bool) (*Summary, error) {
 	sum := r.summary(interrupted)
 	noise, readErr := answers.ReadDropped(r.dir)
 	sum.Untested = slices.Concat(sum.Untested, noise.Describe())
-	_, err := sum.write(sum)
-	err = cmp.Or(readErr, err, r.progress.summary(sum))
+	err := cmp.Or(readErr, r.opts.Start.finish(sum, sum), r.progress.summary(sum))
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return sum, errors.Join(r.failed, err)

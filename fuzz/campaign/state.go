@@ -2,12 +2,10 @@ package campaign
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -35,6 +33,8 @@ type State struct {
 	Totals        Totals `json:"totals"`
 	TookMS        int64  `json:"took_ms"` // including the runs before a resume
 	Lives         int    `json:"lives"`   // how often the campaign was started
+	// Marked is set if the campaign had a mark while it ran, so that a missing one means a loss. A stored state may lack it.
+	Marked bool `json:"marked,omitempty"`
 	// Stream is a digest over the digests of all episodes that count, in order: equal for equal seeds, corpora and lengths.
 	Stream   string            `json:"stream_digest"`
 	Findings []*triage.Finding `json:"findings"`
@@ -148,15 +148,7 @@ func (t Totals) clone() Totals {
 
 // readState reads the state of a campaign by its directory or its state.json.
 func readState(path string) (dir string, s *State, err error) {
-	dir = path
-	if filepath.Base(path) == stateFile {
-		dir = filepath.Dir(path)
-	}
-	// The link "latest" is about to be replaced.
-	if dir, err = filepath.EvalSymlinks(dir); err != nil {
-		return "", nil, fmt.Errorf("resume: %w", err)
-	}
-	if err := fileutil.CheckContained(dir); err != nil {
+	if dir, err = dirToResume(path); err != nil {
 		return "", nil, fmt.Errorf("resume: %w", err)
 	}
 	s = &State{Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}}}
@@ -196,31 +188,6 @@ func writeJSON(path string, v any) error {
 		panic(err) // our own types always marshal
 	}
 	if err := fileutil.Replace(path, append(b, '\n')); err != nil {
-		return fmt.Errorf("campaign: %w", err)
-	}
-	return nil
-}
-
-// newDir creates a campaign's directory and links root/latest to it. If the name is taken, it appends a number.
-func newDir(root, engine string, now time.Time) (string, error) {
-	if err := fileutil.CheckLatest(root); err != nil {
-		return "", fmt.Errorf("campaign: %w", err)
-	}
-	base := filepath.Join(root, now.UTC().Format("20060102T150405Z")+"-"+engine)
-	dir, err := base, os.MkdirAll(root, 0o755)
-	for n := 2; err == nil; n++ {
-		if err = os.Mkdir(dir, 0o755); err == nil {
-			return dir, pointLatest(dir)
-		} else if errors.Is(err, os.ErrExist) {
-			dir, err = fmt.Sprintf("%s-%d", base, n), nil
-		}
-	}
-	return "", fmt.Errorf("campaign: %w (choose another directory with --out)", err)
-}
-
-// pointLatest makes the link "latest" next to dir point to it.
-func pointLatest(dir string) error {
-	if err := fileutil.PointLatest(filepath.Dir(dir), filepath.Base(dir)); err != nil {
 		return fmt.Errorf("campaign: %w", err)
 	}
 	return nil

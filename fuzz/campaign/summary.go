@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/evidence/bugpage"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
@@ -54,6 +55,10 @@ type Summary struct {
 	Kept        int               `json:"corpus_kept"` // cases added to Dir/corpus since the last start
 	Findings    []*triage.Finding `json:"findings"`
 	Lacks       []Lack            `json:"lacks,omitempty"`
+	// StartedUTC is when it was last started or resumed. A stored summary may lack it.
+	StartedUTC string `json:"started_utc,omitempty"`
+	// Open has the failures of the target whose trial was cut short. A resumed campaign rules on them.
+	Open []register.Entry `json:"open,omitempty"`
 	// Untested has a line for each thing that the engines leave out for these servers.
 	Untested []string `json:"untested,omitempty"`
 	// Avoided has the commands and other features that some episodes have left out because of known bugs.
@@ -206,7 +211,7 @@ func RecordFailure(root, engine string, shard Shard, failure error) error {
 	}
 	s := &Summary{
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Dir: dir, Engine: engine, Shard: shard,
-		Pipeline: evidence.Pipeline(), Error: failure.Error(),
+		Pipeline: evidence.Pipeline(), Error: failure.Error(), StartedUTC: evidence.Timestamp(time.Now()),
 	}
 	_, s.Unsuited = errors.AsType[UnsuitedError](failure)
 	s.Outcomes = s.count()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
@@ -65,6 +66,9 @@ func RunInTurns(ctx context.Context, engines []string, turn TakeTurn, opts Optio
 	if err != nil {
 		return nil, err
 	}
+	if err := opts.Start.use(evidence.Build(&opts.Target)); err != nil {
+		return nil, err
+	}
 	out := newProgress(opts)
 	failed := takeTurns(ctx, all, opts, func(ctx context.Context, c *participant, d time.Duration) (*Summary, error) {
 		own := opts
@@ -75,7 +79,7 @@ func RunInTurns(ctx context.Context, engines []string, turn TakeTurn, opts Optio
 		out.turn(c.name)
 		return turn(ctx, c.name, own)
 	})
-	s, err := combine(ctx, dir, all, opts.Triage, failed)
+	s, err := combine(ctx, dir, all, opts, failed)
 	if s == nil {
 		return nil, cmp.Or(failed, err)
 	}
@@ -85,8 +89,8 @@ func RunInTurns(ctx context.Context, engines []string, turn TakeTurn, opts Optio
 // openTurns creates the directory of a combined campaign, or reads the one to resume and takes its seed and shard. Every engine that has
 // run in it goes on, so that no finding is lost.
 func openTurns(engines []string, opts *Options) (dir string, all []*participant, err error) {
-	if opts.Resume == "" {
-		dir, err = newDir(cmp.Or(opts.Dir, DefaultDir), Combined, opts.Now())
+	if opts.Resume == "" || opts.Start.isEmpty() {
+		dir, err = opts.Start.newDir(cmp.Or(opts.Dir, DefaultDir), Combined, opts.Now())
 	} else if dir, err = filepath.EvalSymlinks(opts.Resume); err == nil {
 		var earlier []os.DirEntry
 		if earlier, err = os.ReadDir(filepath.Join(dir, enginesDir)); err != nil {
@@ -230,7 +234,8 @@ func (s *Summary) targetMayObstruct(engine string) bool {
 }
 
 // combine joins the campaigns of the engines in dir. The summary is nil if none has run.
-func combine(ctx context.Context, dir string, all []*participant, shared triage.Options, failed error) (*Summary, error) {
+func combine(ctx context.Context, dir string, all []*participant, opts Options, failed error) (*Summary, error) {
+	shared := opts.Triage
 	reference := register.BuildOf(shared.Oracle)
 	const leftOut = "left out: "
 	var parts []*part
@@ -276,6 +281,5 @@ func combine(ctx context.Context, dir string, all []*participant, shared triage.
 	s.Bugs = shared.Bugs.News()
 	s.Outcomes = s.count()
 	s.ExitCode = outcome.ExitCode(s.ending())
-	_, err = s.write(summariesOf(parts)...)
-	return s, err
+	return s, opts.Start.finish(s, summariesOf(parts)...)
 }

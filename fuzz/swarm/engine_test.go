@@ -127,7 +127,7 @@ func TestWhoIsBlamed(t *testing.T) {
 		exit                 int
 	}{
 		"no reference":                   {target: on(differs), want: outcome.Different, exit: 1},
-		"Redis has the same difference":  {reference: on(differs), target: on(differs), want: outcome.Waived},
+		"Redis has the same difference":  {reference: on(differs), target: on(differs), want: outcome.Inherited, exit: 2},
 		"Redis loses the write too":      {reference: on(lost), target: on(lost), want: outcome.InheritedUnsafe, exit: 1},
 		"new":                            {sound, on(report), true, false, outcome.Different, 1},
 		"inherited":                      {on(report), on(report), true, false, outcome.Inherited, 0},

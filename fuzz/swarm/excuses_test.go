@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
@@ -174,7 +175,7 @@ var scenes = map[string]scene{
 	"before-fixed":      {after: []string{echo}, reference: oldCrash, target: healthyEcho},
 	"after-fixed":       {before: []string{echo}, reference: oldCrash, target: healthyEcho},
 	"after-lost-reply":  {before: []string{echo}, reference: lostEcho, target: lostEcho},
-	"waived": {
+	"after-old-check": {
 		before: []string{echo}, reference: patches{"ECHO": always(diverges + "+x")}, target: patches{"ECHO": always(diverges + "+x")},
 	},
 	"sighted":       {onceIn: 1000, adjust: func(e *Engine) { e.opts.Trace = e.opts.Trace.InRealTime() }},
@@ -352,7 +353,7 @@ func TestDroppedFieldIsNamedWithItsTrace(t *testing.T) {
 		!strings.HasSuffix(sum.Untested[0], "noise/: LLEN: integer of another value") {
 		t.Fatalf("exit code %d, %v, %q", sum.ExitCode, sum.Totals.Facts, sum.Untested)
 	}
-	merged, _, err := campaign.Merge([]string{sum.Dir}, t.TempDir(), time.Now(), outcome.Policy{})
+	merged, _, err := campaign.Merge(evidence.Found{Finished: []string{sum.Dir}}, t.TempDir(), time.Now(), outcome.Policy{})
 	if err != nil {
 		t.Fatal(err)
 	}

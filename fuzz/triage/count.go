@@ -105,7 +105,7 @@ func (t *Triage) worthTrying(g *Finding, n int, c Candidate) bool {
 // group from full, which the caller must publish.
 func (t *Triage) reserve(full Finding) (g *Finding, old bool) {
 	if full.Signature != "" {
-		judge.Enter(t.register, full.Signature, full.Outcome())
+		judge.EnterFinding(t.register, full.Signature, full.Outcome(), full.OutOfTime && full.Known == "")
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -218,6 +218,8 @@ func (j *job) dutyOf(f *subject.Failure) judge.Duty {
 		return judge.Released
 	case f.Kind == subject.Measurement:
 		return judge.KeepUp
+	case f.Waived == nil: // its engine has no checks that a correct server may fail
+		return judge.Conform
 	}
 	return judge.Hold
 }

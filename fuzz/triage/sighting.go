@@ -2,8 +2,6 @@ package triage
 
 import (
 	"cmp"
-	"slices"
-	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
@@ -16,82 +14,16 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
-// This file keeps each failure of the target in the folder of --bugs from the moment that it is seen until it has a ruling, so that the next campaign
-// knows it even if this one is killed. A crash is stored when the register records it, and again with its input when an engine reports it.
-
-// storedRows has the rows of the register that are stored, and that no engine has reported yet.
-type storedRows struct {
-	mu   sync.Mutex
-	rows []storedRow
-}
-
-type storedRow struct {
-	register.Row
-	// ruled removes it from the folder of --bugs.
-	ruled func()
-}
-
-// StoreFailures stores the target's crashes and reports as the register records them, until stop is called. It does nothing without --bugs.
-func (t *Triage) StoreFailures() (stop func()) {
-	if !t.bugs.IsStored() {
-		return func() {}
-	}
-	unfollow := t.register.Target.Follow(t.storeRow)
-	return func() {
-		unfollow()
-		t.dropRuledRows()
-	}
-}
-
-func (t *Triage) storeRow(row register.Row) {
-	s := row.Signature
-	if !s.Crashed() && !s.Leaks() { // any other failure may be the machine's or the input's, which only its engine can tell
-		return
-	}
-	if t.bugs.IsUnfixed(s) { // each replay of that bug would be stored
-		return
-	}
-	b := new(tracker.Bug)
-	if row.Input.File != nil {
-		_, text := row.Input.File()
-		if input := tracker.OfText(text); t.Bench().Takes(input) {
-			b = input
-		}
-	}
-	ca := causeOf(row)
-	b.Cause, b.Title, b.Signature = ca.Key(), ca.Title, s
-	t.stored.mu.Lock()
-	defer t.stored.mu.Unlock()
-	if !t.register.IsRuled(row) {
-		t.stored.rows = append(t.stored.rows, storedRow{row, t.bugs.Sight(b, row.Log, t.needsNoRerun(judge.Fatal))})
-	}
-}
-
-// dropRows removes the chosen rows from the folder of --bugs.
-func (t *Triage) dropRows(chosen func(register.Row) bool) {
-	t.stored.mu.Lock()
-	defer t.stored.mu.Unlock()
-	t.stored.rows = slices.DeleteFunc(t.stored.rows, func(r storedRow) bool {
-		if !chosen(r.Row) {
-			return false
-		}
-		r.ruled()
-		return true
-	})
-}
-
-func (t *Triage) dropRuledRows() { t.dropRows(t.register.IsRuled) }
+// This file keeps each failure that an engine reports from that moment until it has a ruling: in the register, for --resume and --rest-of, and in the
+// folder of --bugs, for the next campaign.
 
 // needsNoRerun reports whether one sighting confirms a failure of some class.
-func (t *Triage) needsNoRerun(c judge.Class) bool {
-	return c == judge.Fatal && t.reference != refkind.OtherBuild
+func needsNoRerun(c judge.Class, reference refkind.Kind) bool {
+	return c == judge.Fatal && reference != refkind.OtherBuild
 }
 
 // storeCandidate stores a candidate that is a failure of the target. The caller calls ruled once triage has finished with it.
 func (t *Triage) storeCandidate(c Candidate) (ruled func()) {
-	if !t.bugs.IsStored() {
-		return func() {}
-	}
 	var seen firstSight
 	switch {
 	case c.Failure != nil:
@@ -99,14 +31,18 @@ func (t *Triage) storeCandidate(c Candidate) (ruled func()) {
 	case c.Case != nil && c.judged == nil:
 		seen = t.sightOfCase(c)
 	}
-	drop := func() {}
-	if seen.bug != nil {
-		drop = t.bugs.Sight(seen.bug, c.Log, t.needsNoRerun(seen.class))
+	release, drop := func() {}, func() {}
+	if seen.bug != nil && seen.signature != "" {
+		release = t.register.Suspect(seen.row(c.Log))
 	}
-	t.dropRows(func(row register.Row) bool { return !row.Input.Probe && row.Signature.SamePlace(seen.signature) })
+	if seen.bug != nil && t.bugs.IsStored() {
+		drop = t.bugs.Sight(seen.bug, c.Log, needsNoRerun(seen.class, t.reference))
+	}
+	t.opts.Rows.drop(func(row register.Row) bool { return !row.Input.Probe && row.Signature.SamePlace(seen.signature) })
 	return func() {
+		release()
 		drop()
-		t.dropRuledRows()
+		t.opts.Rows.dropRuled()
 	}
 }
 
@@ -115,6 +51,11 @@ type firstSight struct {
 	signature failure.Signature
 	class     judge.Class
 	bug       *tracker.Bug
+}
+
+func (s firstSight) row(log string) register.Row {
+	file := func() (string, []byte) { return s.bug.Kind.File(), s.bug.Text }
+	return register.Row{Signature: s.signature, Input: &register.Input{File: file}, Log: log}
 }
 
 func (t *Triage) sightOfFailure(f *subject.Failure) firstSight {

@@ -127,7 +127,7 @@ func (s Stream) tryFailure(ctx context.Context, r register.Register, f StreamFai
 		return nil
 	}
 	if trial.Ruling == judge.Inherited { // enter it now, since triage may only count it under another name
-		judge.Enter(r, f.Signature, trial.Outcome())
+		judge.EnterFinding(r, f.Signature, trial.Outcome(), trial.OutOfTime)
 	}
 	return &Answer{Tally: trial.Tally, Reference: trial.OfOtherSide(), Trials: trial.Saved()}
 }

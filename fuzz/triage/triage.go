@@ -114,6 +114,8 @@ type Options struct {
 	FailuresOnly bool
 	// Bugs has the known bugs, and gets the new ones. It may be nil.
 	Bugs *tracker.Collection
+	// Rows has stored the target's failures in Bugs since before the probes. It may be nil.
+	Rows *RowStore
 	// Engine replays the reproducers in Bugs. It is nil for an engine that reports cases. Bench, if not nil, replays them instead.
 	Engine subject.Engine
 	Bench  tracker.Replayer
@@ -162,7 +164,6 @@ type Triage struct {
 	register   register.Register
 	bugs       *tracker.Collection // Options.Bugs, or an in-memory collection
 	failures   failures
-	stored     storedRows
 
 	mu     sync.Mutex
 	groups []*Finding

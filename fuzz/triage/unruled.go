@@ -65,11 +65,21 @@ func (t *Triage) needsTrial(row register.Row) bool {
 	if row.Signature.Refuses() {
 		return t.reference == refkind.OtherBuild && !t.register.Reference.Has(row.Signature)
 	}
+	if row.Earlier && t.isKnown(row.Signature) {
+		return false
+	}
 	ca := causeOf(row)
 	return !slices.ContainsFunc(t.Findings(), func(g *Finding) bool {
 		indistinguishable := row.Signature.Vague() || strings.Contains(g.Cause, ca.Core) && !g.Signature.HasOtherFrames(row.Signature)
 		return g.Kind == ca.Kind && g.Outcome() == outcome.Different && indistinguishable
 	})
+}
+
+// isKnown reports whether the process that saw a failure has also left it as a finding, or in the directory of bugs. It would otherwise count as
+// seen twice.
+func (t *Triage) isKnown(s failure.Signature) bool {
+	isFinding := slices.ContainsFunc(t.Findings(), func(g *Finding) bool { return g.Signature.Matches(s) })
+	return isFinding || t.bugs.IsStored() && t.bugs.Sightings(s) != nil
 }
 
 func causeOf(row register.Row) cause.Cause {
@@ -84,12 +94,17 @@ func causeOf(row register.Row) cause.Cause {
 	case s.Refuses():
 		c.Title = "target: " + c.Core
 		return c
-	default:
+	case s.Crashed(), s.Leaks():
 		c.Core = logged + c.Core
 		c.Title = "target: " + c.Core
+	default:
+		c.Title = "target: " + c.Core
 	}
-	if row.Input.Probe {
+	if row.Input.Probe || row.Earlier && row.Input.Name != "" {
 		c.Title += ", in " + row.Input.Name
+	}
+	if row.Earlier {
+		c.Title += ", before the stop"
 	}
 	return c
 }

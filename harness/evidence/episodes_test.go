@@ -14,7 +14,7 @@ func TestMergeNeedsTheRestOfBothFuzzers(t *testing.T) {
 	rest := &Summary{Episodes: &overview.Episodes{First: 4, Next: 10, End: 10}}
 	for _, left := range []int{1, 0} {
 		var merged Summary
-		sumUp(&merged, []*shard{{Summary: rest}, {Summary: stopped}})
+		sumUp(&merged, []*shard{{Summary: rest}, {Summary: stopped}}, nil)
 		if merged.Interrupted != (left > 0) || len(merged.LeftOut) != left {
 			t.Errorf("exit code %d, left out: %q", merged.ExitCode, merged.LeftOut)
 		}
@@ -29,7 +29,7 @@ func TestMergeCompletesARunThatWasInterruptedInItsSwarm(t *testing.T) {
 		{First: 4, Next: 10, End: 10}: true, {First: 5, Next: 10, End: 10}: false, {First: 10, Next: 20, End: 20}: false,
 	} {
 		var merged Summary
-		sumUp(&merged, []*shard{{Summary: &Summary{Episodes: &rest}}, {Summary: stopped}})
+		sumUp(&merged, []*shard{{Summary: &Summary{Episodes: &rest}}, {Summary: stopped}}, nil)
 		if merged.Interrupted == complete || (merged.ExitCode == outcome.ExitOK) != complete || (len(merged.LeftOut) == 0) != complete {
 			t.Errorf("%+v: exit code %d, left out: %q", rest, merged.ExitCode, merged.LeftOut)
 		}

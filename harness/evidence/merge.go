@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"path"
@@ -15,51 +13,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/harness/evidence/mark"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
 )
-
-// FindRuns returns the run directories at or below paths, which is how CI systems deliver artifacts. Duplicates count once, such as a
-// "latest" link that was copied as a directory.
-func FindRuns(paths ...string) ([]string, error) {
-	var out []string
-	seen := map[string]bool{}
-	for _, root := range paths {
-		dir, err := filepath.EvalSymlinks(root)
-		if err != nil {
-			return nil, err
-		}
-		n := 0
-		err = filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
-			if err != nil || !d.IsDir() {
-				return err
-			}
-			if name != dir && strings.HasPrefix(d.Name(), partialPrefix) {
-				return fs.SkipDir
-			}
-			text, err := os.ReadFile(filepath.Join(name, "summary.json"))
-			if errors.Is(err, fs.ErrNotExist) {
-				return nil
-			} else if err != nil {
-				return err
-			}
-			n++
-			if key := digest(text); !seen[key] {
-				seen[key] = true
-				out = append(out, name)
-			}
-			return fs.SkipDir
-		})
-		if err != nil {
-			return nil, err
-		}
-		if n == 0 {
-			return nil, fmt.Errorf("%s: no summary.json in or below this directory", root)
-		}
-	}
-	return out, nil
-}
 
 // shard is a run that is merged with others.
 type shard struct {
@@ -80,8 +38,32 @@ type caseKey struct {
 // counts, so a retried shard replaces its earlier attempt. A missing shard is reported in the summary and makes the exit code nonzero.
 // Results of another pipeline or build never count. Only the renderers, the directory, the clock and the policy of opts
 // are used. What a shard's policy sets holds for all. extra may alter the summary before it is written.
-func Merge(dirs []string, opts Options, extra func(*Summary)) (dir string, s *Summary, err error) {
-	shards, err := readShards(dirs)
+func Merge(found Found, opts Options, extra func(*Summary)) (dir string, s *Summary, err error) {
+	all, err := readShards(found)
+	if err != nil {
+		return "", nil, fmt.Errorf("merge: %w", err)
+	}
+	return merge(all, opts, extra)
+}
+
+// Salvage is [Merge] for the directory of a run whose process has died, and what is known of its summary. The result has the failures of its mark.
+func Salvage(dir string, sum *Summary, opts Options, extra func(*Summary)) (string, error) {
+	m, err := mark.Read(dir)
+	if err != nil {
+		return "", err
+	}
+	sum.Open = m.Open
+	dir, _, err = merge([]*shard{newShard(sum, dir)}, opts, extra)
+	return dir, err
+}
+
+func newShard(s *Summary, dir string) *shard {
+	return &shard{Summary: s, dir: dir, caseDirs: map[string]string{}, taken: map[caseKey]bool{}}
+}
+
+// merge merges the runs of one pipeline, which are sorted with the newest first.
+func merge(all []*shard, opts Options, extra func(*Summary)) (dir string, s *Summary, err error) {
+	shards, err := chooseShards(all)
 	if err != nil {
 		return "", nil, fmt.Errorf("merge: %w", err)
 	}
@@ -107,34 +89,35 @@ func Merge(dirs []string, opts Options, extra func(*Summary)) (dir string, s *Su
 		}
 	}
 	return r.Finish(func(s *Summary) {
-		sumUp(s, shards)
+		sumUp(s, shards, WithOpenFailures(all))
 		s.Untested = r.mergeUntested(shards)
 		extra(s)
 	})
 }
 
-// readShards reads the runs, the newest first, and rejects runs that cannot be merged.
-func readShards(dirs []string) ([]*shard, error) {
+// readShards reads the current runs, the newest first.
+func readShards(found Found) ([]*shard, error) {
 	var shards []*shard
-	for _, dir := range dirs {
+	for _, dir := range found.Finished {
 		s, err := ReadSummary(dir)
 		if err != nil {
 			return nil, err
 		}
-		shards = append(shards, &shard{Summary: s, dir: dir, caseDirs: map[string]string{}, taken: map[caseKey]bool{}})
+		shards = append(shards, newShard(s, dir))
 	}
 	slices.SortStableFunc(shards, func(a, b *shard) int {
 		return cmp.Or(strings.Compare(b.StartedUTC, a.StartedUTC), strings.Compare(b.RunID, a.RunID))
 	})
-	if err := unfinished(shards); err != nil {
+	if err := CheckUnfinished(found.Unfinished, shards); err != nil {
 		return nil, err
 	}
-	shards, err := Current(shards)
-	if err != nil {
-		return nil, err
-	}
-	chooseResults(shards)
-	shards = slices.DeleteFunc(shards, func(sh *shard) bool { return len(sh.taken) == 0 && len(sh.Cases) > 0 }) // fully superseded
+	return Current(shards)
+}
+
+// chooseShards returns the runs that have a result which counts, and rejects runs that cannot be merged.
+func chooseShards(all []*shard) ([]*shard, error) {
+	chooseResults(all)
+	shards := slices.DeleteFunc(slices.Clone(all), func(sh *shard) bool { return len(sh.taken) == 0 && len(sh.Cases) > 0 }) // fully superseded
 	counted := shards[:1:1]
 	for _, sh := range shards[1:] {
 		if err := SameWork(shards[0].Origin(), sh.Origin()); err != nil {
@@ -170,6 +153,8 @@ func (sh *shard) Origin() Origin {
 	return Origin{
 		Dir: sh.dir, Shard: sh.Shard, Pipeline: sh.Pipeline, Error: sh.Error, Build: Build(sh.Target),
 		Work: [][2]string{{"command", sh.Command}, {"target", short(sh.Target)}, {reference, sh.Witness}},
+
+		StartedUTC: sh.StartedUTC, TakenOver: sh.TakenOver, HasOpenFailures: register.Failures(sh.Open) != nil,
 	}
 }
 
@@ -292,104 +277,6 @@ func (r *Run) takeLog(sh *shard) error {
 		r.writeLine(l)
 	}
 	return nil
-}
-
-// sumUp fills in the run-level fields of a merged summary.
-func sumUp(s *Summary, shards []*shard) {
-	finished := map[string]bool{}
-	for _, sh := range shards {
-		for _, c := range sh.counted {
-			finished[c.Case] = finished[c.Case] || !slices.Contains(sh.NotRun, c.Case) // it may lack one of its modes
-		}
-	}
-	s.DurationMS, s.Live, s.Pipeline = 0, true, shards[0].Pipeline
-	s.Builds = shards[0].Builds
-	var stopped, parts []string
-	stoppedSteps := 0
-	var causes []CauseEntry
-	codes := []int{s.ExitCode} // so far it follows from the outcomes alone
-	for n, sh := range shards {
-		s.StartedUTC = min(s.StartedUTC, sh.StartedUTC)
-		s.DurationMS = max(s.DurationMS, sh.DurationMS) // shards run in parallel
-		s.Pace = max(s.Pace, sh.Pace)
-		s.Live = s.Live && sh.Live
-		s.LeftOut = slices.Compact(slices.Sorted(slices.Values(append(s.LeftOut, sh.leftOut(shards[:n])...))))
-		s.Pairs = append(s.Pairs, sh.Pairs...)
-		causes = append(causes, sh.causes()...)
-		s.Unsteady = sh.add(s.Unsteady, sh.Summary.Unsteady)
-		s.Hurried = sh.add(s.Hurried, sh.Summary.Hurried)
-		s.Changed = sh.add(s.Changed, sh.Summary.Changed)
-		parts = append(parts, sh.Shard)
-		if o := sh.Offer; o != nil {
-			s.Offer = cmp.Or(s.Offer, &Offer{File: o.File, InUse: o.InUse})
-			s.Offer.Paragraphs = append(s.Offer.Paragraphs, slices.DeleteFunc(o.Paragraphs, func(p string) bool {
-				return slices.Contains(s.Offer.Paragraphs, p)
-			})...)
-		}
-		left := slices.DeleteFunc(slices.Clone(sh.NotRun), func(name string) bool { return finished[name] })
-		open := sh.stillOpen(shards[:n])
-		if rest := sh.caseSetOfRest(); slices.ContainsFunc(shards, func(o *shard) bool { return o.CaseSet == rest && len(o.Cases) > 0 && o != sh }) {
-			left, open = nil, nil // a later run has taken them on, and may have withheld their names
-		}
-		if sh.Interrupted && (sh.lacksItsEnd(shards[:n]) || len(left)+len(open) > 0) {
-			s.Interrupted, s.NotRun, s.Open = true, append(s.NotRun, left...), append(s.Open, open...)
-			stopped, stoppedSteps = append(stopped, sh.Stopped), stoppedSteps+sh.NotRunSteps
-		}
-		if !sh.Interrupted && sh.ExitCode != sh.outcomes().RunExitCode(sh.Policy) { // it failed for a reason other than its outcomes
-			codes = append(codes, sh.ExitCode)
-		}
-	}
-	if missing := MissingShards(parts); len(missing) > 0 {
-		s.Interrupted = true
-		stopped = append(stopped, "missing shards: "+strings.Join(missing, ", "))
-	}
-	if s.Interrupted {
-		codes = append(codes, outcome.ExitCode(outcome.Ending{Incomplete: true})) // for the shards that are missing or were stopped
-	}
-	slices.Sort(s.NotRun)
-	s.NotRun = slices.Compact(s.NotRun)
-	s.CountStopped(stoppedSteps)
-	slices.Sort(stopped)
-	s.Stopped = strings.Join(slices.DeleteFunc(slices.Compact(stopped), func(why string) bool { return why == "" }), ", ")
-	s.Causes = Suspect(s.Cases).Rank(causes)
-	s.ExitCode = outcome.ExitCode(outcome.Ending{Earlier: codes})
-}
-
-// add copies the entries of from that are about the shard's selected cases.
-func (sh *shard) add(to, from map[string]string) map[string]string {
-	for _, c := range sh.counted {
-		if text := from[c.Case]; text != "" {
-			if to == nil {
-				to = map[string]string{}
-			}
-			to[c.Case] = text
-		}
-	}
-	return to
-}
-
-// causes returns the shard's causes that still occur in its selected results.
-func (sh *shard) causes() []CauseEntry {
-	var out []CauseEntry
-	for _, e := range sh.Causes {
-		var cases []*CaseEntry
-		for i := range sh.counted {
-			if c := &sh.counted[i]; slices.Contains(c.Causes, e.Cause) {
-				cases = append(cases, c)
-			}
-		}
-		if e.Count = len(cases); e.Count == 0 {
-			continue
-		}
-		if first := cases[0]; !slices.ContainsFunc(cases, func(c *CaseEntry) bool { return c.Case == e.Case }) {
-			e.Case, e.Reason, e.ReplayCmd, e.Line = first.Case, first.Reason, first.ReplayCmd, 0
-			if _, step := first.FirstBad(); step != nil {
-				e.Line = step.Line
-			}
-		}
-		out = append(out, e)
-	}
-	return out
 }
 
 // MissingShards returns the shards, such as "3/4", that are not in finished. The first shard name gives the total.

@@ -39,7 +39,7 @@ func shardDir(t *testing.T, started time.Time, shard string, change func(*Summar
 func merged(t *testing.T, dirs ...string) (string, *Summary) {
 	t.Helper()
 	page := func(s *Summary) ([]byte, error) { return []byte(s.RunID), nil }
-	dir, s, err := Merge(dirs, Options{Dir: t.TempDir(), Render: page, Markdown: page, Now: func() time.Time { return at.Add(time.Hour) }}, func(*Summary) {})
+	dir, s, err := Merge(Found{Finished: dirs}, Options{Dir: t.TempDir(), Render: page, Markdown: page, Now: func() time.Time { return at.Add(time.Hour) }}, func(*Summary) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,11 +147,11 @@ func TestMergeOfAPart(t *testing.T) {
 func TestMergeRefuses(t *testing.T) {
 	a := shardDir(t, at, "", nil, result(verdict.Pass, "redirect/a"))
 	b := shardDir(t, at, "", func(s *Summary) { s.Target.Product = "valkey" }, result(verdict.Pass, "redirect/b"))
-	if _, _, err := Merge([]string{a, b}, Options{Dir: t.TempDir()}, func(*Summary) {}); err == nil || !strings.Contains(err.Error(), "the target of ") || !strings.Contains(err.Error(), "valkey") {
+	if _, _, err := Merge(Found{Finished: []string{a, b}}, Options{Dir: t.TempDir()}, func(*Summary) {}); err == nil || !strings.Contains(err.Error(), "the target of ") || !strings.Contains(err.Error(), "valkey") {
 		t.Errorf("two targets: %v", err)
 	}
 	setuptest.Write(t, filepath.Join(a, "log.jsonl"), "{\"case\n")
-	if _, _, err := Merge([]string{a}, Options{Dir: t.TempDir()}, func(*Summary) {}); err == nil || !strings.Contains(err.Error(), "log.jsonl:1: ") {
+	if _, _, err := Merge(Found{Finished: []string{a}}, Options{Dir: t.TempDir()}, func(*Summary) {}); err == nil || !strings.Contains(err.Error(), "log.jsonl:1: ") {
 		t.Errorf("a broken log: %v", err)
 	}
 }
@@ -171,8 +171,11 @@ func TestFindRuns(t *testing.T) {
 	}
 	got, err := FindRuns(filepath.Join(root, "shard-1"), filepath.Join(root, "shard-2"))
 	want := []string{filepath.Join(root, "shard-1", "20261123T180405Z-run"), filepath.Join(root, "shard-2")}
-	if err != nil || !slices.Equal(got, want) {
+	if err != nil || !slices.Equal(got.Finished, want) {
 		t.Errorf("%q, %v; want %q", got, err, want)
+	}
+	if want := []string{filepath.Join(root, "shard-1", ".partial-20261123T180405Z-run")}; !slices.Equal(got.Unfinished, want) {
+		t.Errorf("unfinished: %q; want %q", got.Unfinished, want)
 	}
 	if _, err := FindRuns(filepath.Join(root, "none")); err == nil || !strings.Contains(err.Error(), "none: no summary.json") {
 		t.Errorf("no run: %v", err)

@@ -14,26 +14,27 @@ func (s *Summary) hasResult(name string) bool {
 }
 
 // publicOpen returns what a public summary may show of [Summary].Open, the things that the run has not ruled on. That is only the names of the cases
-// that --rest-of must repeat, because more could reveal a crash of a released build.
+// that --rest-of must repeat, and that there are failures, because more could reveal a crash of a released build.
 func (s *Summary) publicOpen(private map[string]bool) (open []register.Entry) {
 	for _, e := range s.Open {
 		if name := (register.Entry{Input: e.Input}); s.hasResult(e.Input) && !private[e.Input] && !slices.Contains(open, name) {
 			open = append(open, name)
 		}
 	}
-	return open
+	return append(open, register.PublicFailures(s.Open)...)
 }
 
-// stillOpen returns the things that a shard has not ruled on ([Summary].Open), and that no newer run has repeated.
+// stillOpen returns the things that a shard has not ruled on ([Summary].Open), and that no newer run has repeated. It leaves out failures,
+// which a repetition does not close ([WithOpenFailures]).
 func (sh *shard) stillOpen(newer []*shard) []register.Entry {
 	return slices.DeleteFunc(slices.Clone(sh.Open), func(e register.Entry) bool {
+		if e.Kind == register.KindFailure {
+			return true
+		}
 		if overview.IsOfFuzzer(e.Input) {
 			return sh.isContinuedBy(newer)
 		}
-		return slices.ContainsFunc(newer, func(o *shard) bool {
-			// An input without a result is either a probe, which every run repeats, or it was cut off, and then remains open as a case or an episode.
-			return o.hasResult(e.Input) || !sh.hasResult(e.Input) && o.Shard == sh.Shard
-		})
+		return slices.ContainsFunc(newer, func(o *shard) bool { return o.hasResult(e.Input) })
 	})
 }
 
@@ -47,7 +48,7 @@ func (sh *shard) isTriedAgain(name string, newer []*shard) bool {
 func (s *Summary) caseSetOfRest() string {
 	names := slices.Clone(s.NotRun)
 	for _, e := range s.Open {
-		if !overview.IsOfFuzzer(e.Input) {
+		if s.hasResult(e.Input) && !overview.IsOfFuzzer(e.Input) {
 			names = append(names, e.Input)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -43,6 +42,10 @@ type Origin struct {
 	Build string
 	// Work has the names and values of all else in which shards must agree.
 	Work [][2]string
+	// StartedUTC and TakenOver are as in [Summary]. HasOpenFailures is set if it was stopped before the judge had ruled on a failure of the target.
+	StartedUTC      string
+	TakenOver       []string
+	HasOpenFailures bool
 }
 
 // Shard is a result that is merged with others.
@@ -100,28 +103,6 @@ func SameBuild[S Shard](shards []S) error {
 		case a.Pipeline == "" && a.Build != b.Build:
 			return fmt.Errorf("%s and %s tested different builds of the target: remove the stale results, or give all shards one %s", a.Dir,
 				b.Dir, ci.PipelineVariable)
-		}
-	}
-	return nil
-}
-
-// unfinished reports an error if a run was killed next to the finished ones and none began after it. Its predecessor must not stand in for it.
-func unfinished(shards []*shard) error {
-	newest := map[string]string{} // the newest run id by directory
-	for _, sh := range shards {
-		parent := filepath.Dir(sh.dir)
-		newest[parent] = max(newest[parent], sh.RunID)
-	}
-	for _, parent := range sortedKeys(newest) {
-		entries, _ := os.ReadDir(parent) // an unreadable directory has no entries
-		for _, e := range entries {
-			id, partial := strings.CutPrefix(e.Name(), partialPrefix)
-			began, rest, _ := strings.Cut(id, "-")
-			finished, command, _ := strings.Cut(newest[parent], "-")
-			if command, _, _ = strings.Cut(command, "-"); partial && began > finished && strings.HasPrefix(rest, command+"-") {
-				return fmt.Errorf("%s is a run that did not finish, and the results next to it are older: run it again, or remove it",
-					filepath.Join(parent, e.Name()))
-			}
 		}
 	}
 	return nil

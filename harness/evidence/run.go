@@ -2,7 +2,7 @@
 // manifest.json, repro.lock) and, for each case that did not pass, the case, the diff, the transcripts, the traffic and every node's files.
 //
 // A run directory appears atomically: it is written under a temporary name and renamed last. If that fails, the partial directory keeps its
-// temporary name, and the error says so.
+// temporary name, and the error says so. Until then it has a mark with the failures so far (start.go), which a merge respects (unfinished.go).
 //
 // The package makes no judgments: it takes verdicts and writes files.
 //
@@ -29,7 +29,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/evidence/mark"
 	"github.com/slotdiff/slotdiff/harness/evidence/overview"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
@@ -42,13 +44,12 @@ import (
 // DefaultDir is where run directories go, relative to the root of the checkout.
 const DefaultDir = "artifacts/runs"
 
-// partialPrefix marks a run directory that is not finished.
-const partialPrefix = ".partial-"
-
 // Options describe a run before it starts.
 type Options struct {
 	// Dir holds the run directories. The default is [DefaultDir].
 	Dir string
+	// Start is the directory that the run has begun. If it is nil, [Create] begins one.
+	Start *Start
 	// Command is the subcommand that runs: run, control, replay, fuzz-bus ...
 	Command string
 	// Args are the arguments of the tool, for env.json.
@@ -98,28 +99,24 @@ type Run struct {
 }
 
 // Create makes the temporary directory of a run and opens its log.
-func Create(opts Options) (*Run, error) {
+func Create(opts Options) (_ *Run, err error) {
 	opts.Dir = cmp.Or(opts.Dir, DefaultDir)
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}
-	if err := os.MkdirAll(opts.Dir, 0o755); err != nil {
-		return nil, fmt.Errorf("evidence: %w (choose another directory with --out)", err)
-	}
 	started := opts.Now().UTC()
-	id := started.Format("20060102T150405Z") + "-" + opts.Command
-	dir, err := os.MkdirTemp(opts.Dir, partialPrefix+id+"-")
-	if err != nil {
-		return nil, fmt.Errorf("evidence: %w (choose another directory with --out)", err)
+	if opts.Start == nil {
+		if opts.Start, err = Begin(opts.Dir, mark.Mark{Command: opts.Command}, started, register.NewCarrier(nil, false)); err != nil {
+			return nil, err
+		}
 	}
-	if err := os.Chmod(dir, 0o755); err != nil {
-		return nil, fmt.Errorf("evidence: %w", err)
-	}
-	r := &Run{opts: opts, dir: dir, id: id, started: started, omits: OmitsShipped(), inputs: map[string]string{}, caseDirs: map[string]int{}}
+	start := opts.Start
+	start.keeper.Tests(Build(opts.Target))
+	r := &Run{opts: opts, dir: start.dir, id: start.id, started: started, omits: OmitsShipped(), inputs: map[string]string{}, caseDirs: map[string]int{}}
 	r.create = r.createFile
 	r.summary = Summary{
 		SchemaVersion: SchemaVersion, PacketID: contract.Packet, SuiteID: contract.SuiteE2E,
-		RunID: id, Command: opts.Command, Meaning: meaning(opts), StartedUTC: started.Format(timeFormat),
+		RunID: start.id, Command: opts.Command, Meaning: meaning(opts), StartedUTC: start.mark.StartedUTC, TakenOver: start.mark.TakenOver,
 		Live: opts.Oracle != nil, Witness: referenceName(opts),
 		Oracle: opts.Oracle, Target: opts.Target, Cases: []CaseEntry{}, Pipeline: Pipeline(), Policy: opts.Policy,
 	}
@@ -350,6 +347,11 @@ func (r *Run) Finish(extra func(*Summary)) (dir string, s *Summary, err error) {
 	if err := r.log.Close(); err != nil {
 		r.fail("log.jsonl", err)
 	}
+	if unlock, err := fileutil.Lock(r.opts.Dir); err != nil { // another run may be choosing its name
+		r.fail("", err)
+	} else {
+		defer unlock()
+	}
 	id, err := r.finalName()
 	if err != nil {
 		r.fail(r.id, err)
@@ -374,6 +376,11 @@ func (r *Run) Finish(extra func(*Summary)) (dir string, s *Summary, err error) {
 	}
 	r.writeJSON("env.json", environment(r.opts))
 	r.writeJSON("repro.lock", r.lock())
+	if r.failed == nil { // otherwise the directory stays unfinished
+		if err := r.opts.Start.keeper.Remove(); err != nil {
+			r.fail(mark.File, err)
+		}
+	}
 	r.writeManifest()
 	if r.failed != nil {
 		return r.dir, s, r.failed

@@ -173,7 +173,7 @@ func (s *Summary) WithoutShipped() *Summary {
 		Oracle: s.Oracle, Target: s.Target, Builds: s.Builds, Counts: s.Counts, ExitCode: s.ExitCode, Outcomes: s.Outcomes, Policy: s.Policy,
 		NotRunSteps: s.NotRunSteps, Profiles: scores(cases), IdleMasks: s.IdleMasks, Closest: s.Closest,
 		OtherServers: s.OtherServers, Untested: s.Untested, Offer: s.Offer, LeftOut: s.LeftOut, Pairs: s.Pairs,
-		Episodes: s.Episodes, BusEpisodes: s.BusEpisodes, Open: s.publicOpen(private),
+		Episodes: s.Episodes, BusEpisodes: s.BusEpisodes, Open: s.publicOpen(private), TakenOver: s.TakenOver,
 		Cases: cases, Hurried: ofOthers(s.Hurried), Changed: ofOthers(s.Changed), Unsteady: ofOthers(s.Unsteady),
 		Bugs: bugpage.List{Headline: s.Bugs.Headline}, Campaign: s.Campaign.Public(),
 	}

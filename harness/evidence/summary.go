@@ -41,6 +41,8 @@ type Summary struct {
 	NotRun []string `json:"not_run,omitempty"`
 	// Open has what the run has seen and not ruled on: trials that were cut short, suspect counters and failures of the target.
 	Open []register.Entry `json:"open,omitempty"`
+	// TakenOver names, by their [Key], the stopped and killed runs whose open failures this run has given to the judge.
+	TakenOver []string `json:"taken_over,omitempty"`
 	// Unselected counts the built-in cases that have no result, neither here nor in Progress. A stored summary may lack it.
 	Unselected int `json:"unselected_cases,omitempty"`
 	// Shard is the run's share of the selected cases, such as "2/4". It is empty for an unsharded run.

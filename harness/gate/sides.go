@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,8 @@ type Servers struct {
 	Oracle, Target string
 	Control        bool // the target is a second instance of the oracle
 	Pace           int  // how many times as fast as real time the target's clock runs; 0 picks a default
+	// Failures records the failures of both sides. If it is zero, they get a register of their own.
+	Failures register.Register
 	// Extras apply to both sides, but only the target is measured.
 	process.Extras
 }
@@ -62,7 +65,8 @@ func (e *FlagError) Unwrap() error { return e.Err }
 
 // OpenSides opens both sides, whose failures a register records. In a control run they share one driver, which starts separate nodes for each.
 func OpenSides(ctx context.Context, o Servers) (*Sides, error) {
-	unmeasured := o.Extras
+	failures, unmeasured := cmp.Or(o.Failures, register.New()), o.Extras
+	unmeasured.Failed = func(err error) { failures.Reference.AddFailedStart(ctx, err) }
 	unmeasured.Counters, unmeasured.Breakpoints = nil, o.Breakpoints.Inert()
 	chosen, err := OpenSpec(ctx, "--oracle", o.Oracle, unmeasured)
 	if err != nil {
@@ -99,7 +103,9 @@ func OpenSides(ctx context.Context, o Servers) (*Sides, error) {
 		}
 		out.Pace = o.Pace
 	}
+	o.Failed = func(err error) { failures.Target.AddFailedStart(ctx, err) }
 	target, err := OpenSpec(ctx, "--target", o.Target, o.Extras)
+	o.Failed(err)
 	if err == nil && target.Recorded() {
 		err = &FlagError{
 			Flag: "--target", Value: "recorded",
@@ -109,7 +115,6 @@ func OpenSides(ctx context.Context, o Servers) (*Sides, error) {
 	if err != nil {
 		return nil, errors.Join(err, out.Close())
 	}
-	failures := register.New()
 	failures.Target.Breakpoints = o.Breakpoints
 	out.Oracle, out.Target = failures.Reference.Watch(out.Oracle), failures.Target.Watch(target.Driver)
 	return out, nil

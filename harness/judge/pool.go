@@ -108,7 +108,21 @@ func (t Trial) enter(r register.Register, input string) {
 // Enter notes in the run's register of failures that the target's failure with the signature s has its final outcome. Otherwise it would be judged
 // again at the end of the run, as a failure that no case has reported.
 func Enter(r register.Register, s failure.Signature, o outcome.Outcome) {
-	if o == outcome.Accepted || outcome.PolicyFor(refkind.OtherBuild).Exit(o) != outcome.ExitOK {
+	EnterFinding(r, s, o, isPostponed(o))
+}
+
+// EnterFinding is [Enter] for the outcome of a trial that may have been cut short. A later process must then rule on the failure again.
+func EnterFinding(r register.Register, s failure.Signature, o outcome.Outcome, outOfTime bool) {
+	fails := outcome.PolicyFor(refkind.OtherBuild).Exit(o) != outcome.ExitOK
+	switch {
+	case outOfTime:
+		r.Stand(s, register.Postponed)
+	case fails:
+		r.Stand(s, register.Blamed)
+	default:
+		defer r.Stand(s, register.Passed) // once the ruling covers its rows
+	}
+	if fails || o == outcome.Accepted {
 		r.Report(s)
 	} else {
 		r.Excuse(s)

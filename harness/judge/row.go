@@ -27,7 +27,10 @@ func TryRow(ctx context.Context, b Builds, row register.Row, p Policy) Trial {
 	if want == failure.Stall {
 		o.Class, o.Duty = Broken, DutyOfStall(b.Kind)
 	}
-	if hasSameFailure(r.Reference, row) {
+	if row.Earlier && !want.Crashed() && !want.Leaks() { // only the engine that saw it knew whether the machine or the input was to blame
+		o.Class, o.Duty = Broken, Conform
+	}
+	if r.IsShared(row) {
 		o.Seen.Reference.Failure = want
 	} else {
 		o.Seen.Reference.Unfinished = b.Reference != nil // the register has no evidence that the reference survives the input
@@ -47,21 +50,13 @@ func TryRow(ctx context.Context, b Builds, row register.Row, p Policy) Trial {
 		s.Reference.Failure = Counterpart(want, ours, theirs)
 		return s
 	}
-	if row.Input.Name == "" { // the input is unknown: only a failure that needs none can reproduce, and it does so at once
+	if row.Input.Name == "" || row.Input.Repeat == nil { // the input is unknown: only a failure that needs none can reproduce, and it does so at once
 		p.Limit = laterRound
 	}
 	if trial, ok := CausedByBreakpoints(ctx, in, o); ok {
 		return trial
 	}
 	return Try(ctx, in, o, p)
-}
-
-// hasSameFailure reports whether the build b has had the failure in row on the same input. If the input is not known, any input counts.
-func hasSameFailure(b *register.Build, row register.Row) bool {
-	if row.Input.Name == "" {
-		return !row.Signature.Vague() && b.Has(row.Signature)
-	}
-	return slices.ContainsFunc(b.On(row.Input.Name), func(other register.Row) bool { return other.Signature.SamePlace(row.Signature) })
 }
 
 // Counterpart returns the reference's failure that corresponds to want, a failure of the target. ours and theirs are the failures of the target and of

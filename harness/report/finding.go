@@ -88,7 +88,7 @@ func openText(open []register.Entry) string {
 		case register.KindCounter:
 			names = append(names, "a counter that differs in "+e.Input)
 		case register.KindFailure:
-			names = append(names, fmt.Sprintf("the target's failure in %s (%s)", cmp.Or(e.Input, "no known input"), e.Detail))
+			names = append(names, failureText(e))
 		default:
 			names = append(names, e.Input)
 		}
@@ -98,4 +98,11 @@ func openText(open []register.Entry) string {
 		text += fmt.Sprintf(" and %d more, see open in summary.json", more)
 	}
 	return text
+}
+
+func failureText(e register.Entry) string {
+	if e.Detail == "" {
+		return "a failure of the target"
+	}
+	return fmt.Sprintf("the target's failure in %s (%s)", cmp.Or(e.Input, "no known input"), e.Detail)
 }

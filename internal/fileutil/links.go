@@ -26,6 +26,9 @@ func PointLatest(root, name string) error {
 // runName matches the names that slotdiff gives to the directories of runs and campaigns.
 var runName = lazyre.New(`^\d{8}T\d{6}Z-[^/]*$`)
 
+// IsRunName reports whether a name is of the kind that slotdiff gives to the directory of a run or a campaign.
+func IsRunName(name string) bool { return runName.MatchString(name) }
+
 // CheckLatest returns an error if root/latest exists and is anything but a link to a run or a campaign in root.
 func CheckLatest(root string) error {
 	link := filepath.Join(root, latest)

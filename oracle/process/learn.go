@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -63,7 +65,11 @@ func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) 
 		if err != nil {
 			return err
 		}
-		info = n.info
+		if info = n.info; info.Version == "" && d.opt.Failed != nil {
+			if err := d.checkAlive(ctx, n); err != nil {
+				d.opt.Failed(err)
+			}
+		}
 		return d.stopProbe(n)
 	})
 	d.reportsPID = info.PID != 0
@@ -73,4 +79,17 @@ func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) 
 		}
 	}
 	return info, err
+}
+
+// checkAlive finds out whether a server that has not described itself only lacks INFO, or has failed. It returns the failure, or nil.
+func (d *Driver) checkAlive(ctx context.Context, n *node) error {
+	limited, cancel := clock.WithTimeout(ctx, slowdown.Limit(ctx, d.opt.StartTimeout))
+	defer cancel()
+	switch err := (launch.Wait{Addr: n.Addr(), HasPassword: launch.HasPassword(n.Directives), Ended: n.Done()}).Await(limited); {
+	case errors.Is(err, launch.ErrEnded):
+		return n.Err()
+	case err != nil && ctx.Err() == nil:
+		return n.startError("check identity", err)
+	}
+	return nil
 }

@@ -57,6 +57,8 @@ type Options struct {
 type Extras struct {
 	// Progress receives status lines for the user.
 	Progress func(string)
+	// Failed receives the error of a server that has ended or fallen silent while Open identified it. Open itself goes on.
+	Failed func(error)
 	// Counters receives the coverage counters of the servers, and Breakpoints finds the lines that they execute.
 	Counters    *counters.Store
 	Breakpoints *breakpoints.Set

@@ -99,7 +99,7 @@ func TestCollectionIsOnlyCountedInPublic(t *testing.T) {
 		if len(files) > 0 || strings.Contains(strings.ToUpper(out), secret) {
 			t.Errorf("night %d names the bug in %v\n%s", i+1, files, out)
 		}
-		merged, _, err := campaign.Merge([]string{sum.Dir}, t.TempDir(), time.Now(), outcome.Policy{})
+		merged, _, err := campaign.Merge(evidence.Found{Finished: []string{sum.Dir}}, t.TempDir(), time.Now(), outcome.Policy{})
 		if err != nil || !strings.Contains(out, night.want) || sum.ExitCode != night.exit || merged.ExitCode != night.exit {
 			t.Fatalf("night %d: want %q and exit code %d, got %d; %v\n%s", i+1, night.want, night.exit, sum.ExitCode, err, out)
 		}

@@ -34,7 +34,7 @@ func TestMerge(t *testing.T) {
 	whole := run(t, &fake{t: t, finds: func(n int) bool { return n < 2 }}, options(t, quiet()))
 	a, b, c := shard(t, 1, some), shard(t, 2, some), shard(t, 3, nil)
 	root := t.TempDir()
-	got, asRun, err := campaign.Merge([]string{c.Dir, a.Dir, b.Dir}, root, time.Now(), outcome.Policy{})
+	got, asRun, err := campaign.Merge(evidence.Found{Finished: []string{c.Dir, a.Dir, b.Dir}}, root, time.Now(), outcome.Policy{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestMerge(t *testing.T) {
 		t.Errorf("as a run: exit code %d, counts %v, causes %+v", asRun.ExitCode, asRun.Counts, asRun.Causes)
 	}
 	// The result is merged again like any other.
-	if again, _, err := campaign.Merge([]string{got.Dir}, root, time.Now(), outcome.Policy{}); err != nil || again.Totals.Episodes != 6 ||
+	if again, _, err := campaign.Merge(evidence.Found{Finished: []string{got.Dir}}, root, time.Now(), outcome.Policy{}); err != nil || again.Totals.Episodes != 6 ||
 		again.ExitCode != 1 {
 		t.Errorf("again: %+v, %v", again, err)
 	}
@@ -74,7 +74,7 @@ func TestMerge(t *testing.T) {
 func TestMergeOfAPart(t *testing.T) {
 	t.Parallel()
 	a, c := shard(t, 1, nil), shard(t, 3, nil)
-	got, asRun, err := campaign.Merge([]string{a.Dir, c.Dir}, t.TempDir(), time.Now(), outcome.Policy{})
+	got, asRun, err := campaign.Merge(evidence.Found{Finished: []string{a.Dir, c.Dir}}, t.TempDir(), time.Now(), outcome.Policy{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,14 +83,14 @@ func TestMergeOfAPart(t *testing.T) {
 		t.Errorf("missing %q, exit code %d, stopped %q", got.Missing, got.ExitCode, asRun.Stopped)
 	}
 	// A shard that ran twice counts once.
-	if got, _, err = campaign.Merge([]string{a.Dir, shard(t, 1, nil).Dir, c.Dir}, t.TempDir(), time.Now(), outcome.Policy{}); err != nil ||
+	if got, _, err = campaign.Merge(evidence.Found{Finished: []string{a.Dir, shard(t, 1, nil).Dir, c.Dir}}, t.TempDir(), time.Now(), outcome.Policy{}); err != nil ||
 		got.Totals.Episodes != 4 {
 		t.Errorf("%+v, %v", got, err)
 	}
 	o := options(t, quiet())
 	o.Seed = 6
 	other := run(t, &fake{t: t}, o)
-	if _, _, err := campaign.Merge([]string{a.Dir, other.Dir}, t.TempDir(), time.Now(), outcome.Policy{}); err == nil ||
+	if _, _, err := campaign.Merge(evidence.Found{Finished: []string{a.Dir, other.Dir}}, t.TempDir(), time.Now(), outcome.Policy{}); err == nil ||
 		!strings.Contains(err.Error(), "the seed of ") {
 		t.Errorf("two seeds: %v", err)
 	}
@@ -116,7 +116,7 @@ func TestMergeRefusesDifferentBuilds(t *testing.T) {
 		o.Shard, o.Triage.Target = campaign.Shard{Index: uint64(i), Count: 2}, builtAs{o.Triage.Target, digest}
 		dirs = append(dirs, run(t, &fake{t: t}, o).Dir)
 	}
-	if _, _, err := campaign.Merge(dirs, t.TempDir(), time.Now(), outcome.Policy{}); err == nil || !strings.Contains(err.Error(), "different builds") {
+	if _, _, err := campaign.Merge(evidence.Found{Finished: dirs}, t.TempDir(), time.Now(), outcome.Policy{}); err == nil || !strings.Contains(err.Error(), "different builds") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -133,7 +133,7 @@ func TestMergeIsAsBadAsItsWorstShard(t *testing.T) {
 		o.Shard = campaign.Shard{Index: 2, Count: 3}
 		change(&o, e)
 		dirs := []string{shard(t, 1, nil).Dir, shard(t, 2, nil).Dir, run(t, e, o).Dir}
-		if got, _, err := campaign.Merge(dirs, t.TempDir(), time.Now(), outcome.Policy{}); err != nil || got.ExitCode != want {
+		if got, _, err := campaign.Merge(evidence.Found{Finished: dirs}, t.TempDir(), time.Now(), outcome.Policy{}); err != nil || got.ExitCode != want {
 			t.Errorf("want exit code %d: %+v, %v", want, got, err)
 		}
 	}

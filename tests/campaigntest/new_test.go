@@ -128,7 +128,7 @@ func TestMergeOfTwoBuilds(t *testing.T) {
 		shards, want int
 		onlyNew      bool
 	}{{2, 2, false}, {2, 0, true}, {1, 3, true}} {
-		sum, _, err := campaign.Merge(dirs[:tc.shards], t.TempDir(), time.Now(), outcome.Policy{ReferenceKind: refkind.OfLive(tc.onlyNew)})
+		sum, _, err := campaign.Merge(evidence.Found{Finished: dirs[:tc.shards]}, t.TempDir(), time.Now(), outcome.Policy{ReferenceKind: refkind.OfLive(tc.onlyNew)})
 		if err != nil {
 			t.Fatal(err)
 		}

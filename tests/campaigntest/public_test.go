@@ -70,7 +70,7 @@ func TestNoOutputHasAFailureOfTheReference(t *testing.T) {
 				t.Errorf("%s: the marker is in %s, or in\n%s", name, files, out)
 			}
 			for _, from := range []string{complete.Dir, public.Dir} {
-				merged, _, err := campaign.Merge([]string{from}, t.TempDir(), time.Now(), outcome.Policy{})
+				merged, _, err := campaign.Merge(evidence.Found{Finished: []string{from}}, t.TempDir(), time.Now(), outcome.Policy{})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -1,6 +1,7 @@
 package fuzzphase
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -36,7 +37,7 @@ func openBus(ctx, limited context.Context, p *phase, opts *campaign.Options) (_ 
 	}
 	// The bus fuzzer gets its own register (the record of all crashes and hangs), because its unsafe inputs make most builds hang and crash. In the
 	// register of the run, those failures would excuse a new failure in a case, or keep it out of the public output.
-	own, env := register.New(), fuzzing.EnvOf(s)
+	own, env := cmp.Or(p.Apart, register.New()), fuzzing.EnvOf(s)
 	env.Oracle, env.Target, env.Unrecorded = own.Reference.Watch(register.Unwatched(s.Oracle)), own.Target.Watch(register.Unwatched(s.Target)), true
 	if env.Quirks, err = quirks.Load(); err != nil {
 		return nil, err

@@ -44,6 +44,8 @@ type Options struct {
 	// and the list of planned work that still needs an outcome (Entries).
 	Cases gate.Run
 	Out   report.Printer
+	// Apart is the register of the bus fuzzer. If it is zero, the fuzzer makes one.
+	Apart register.Register
 	// Campaign has the options of triage.
 	Campaign campaign.Options
 	// Change is the diff from the base commit to the target's source. It is empty if that is not known.

@@ -61,15 +61,8 @@ func Publish(records [][]byte, stoppedBy string) (dir string, _ error) {
 		return "", nil
 	}
 	plan.markRest(sum)
-	text, err := json.Marshal(sum)
-	if err != nil {
-		return "", err
-	}
-	if err := os.WriteFile(filepath.Join(plan.Dir, "summary.json"), text, 0o644); err != nil {
-		return "", err
-	}
 	opts := evidence.Options{Dir: filepath.Dir(plan.Dir), Args: plan.Args, Seal: plan.Seal, Render: report.HTML, Markdown: report.Markdown}
-	dir, _, err = evidence.Merge([]string{plan.Dir}, opts, func(merged *evidence.Summary) {
+	dir, err = evidence.Salvage(plan.Dir, sum, opts, func(merged *evidence.Summary) {
 		merged.Shard, merged.Selection, merged.Episodes, merged.BusEpisodes = plan.Shard, plan.Selection, plan.Episodes, plan.BusEpisodes
 		merged.Stopped, merged.ExitCode = stoppedBy, outcome.ExitCode(outcome.Ending{Incomplete: true})
 	})

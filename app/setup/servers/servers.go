@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/app/setup/reporting"
 	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/process"
@@ -93,14 +94,16 @@ func (f Flags) OpenLive(ctx context.Context, progress io.Writer) (*gate.Sides, e
 	return opened, err
 }
 
-// OpenForFuzzing opens and probes the sides of a campaign or a reduction. The caller must close them.
-func (f Flags) OpenForFuzzing(ctx context.Context, rules gate.Options, needsReference bool, progress func(string)) (*gate.Suite, error) {
+// OpenForFuzzing opens and probes the sides of a campaign or a reduction. failures may be zero. The caller must close them.
+func (f Flags) OpenForFuzzing(ctx context.Context, rules gate.Options, needsReference bool, failures register.Register, progress func(string)) (*gate.Suite, error) {
 	rules.Fuzzing = true
 	g, err := gate.New(rules)
 	if err != nil {
 		return nil, err
 	}
-	suite, err := g.Open(ctx, f.Sides(progress))
+	sides := f.Sides(progress)
+	sides.Failures = failures
+	suite, err := g.Open(ctx, sides)
 	if err == nil && needsReference && suite.Oracle == nil {
 		return nil, closeWithoutReference(suite.Sides)
 	}

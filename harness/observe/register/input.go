@@ -86,9 +86,7 @@ func runIn(ctx context.Context) *Run {
 	if run := scopeOf(ctx).run; run != nil {
 		return run
 	}
-	return runIn(Begin(ctx, Input{Repeat: func(ctx context.Context, d oracle.Driver) {
-		_ = startAndStop(ctx, d, oracle.NodeSpec{Name: "probe"}) // the driver records a crash
-	}}))
+	return runIn(Begin(ctx, Input{Repeat: onlyStart}))
 }
 
 // At notes the step that the run of a context has reached.
@@ -113,6 +111,9 @@ func (r *Run) note(b *Build, s failure.Signature) bool {
 
 // Again repeats the input on a watched driver, and returns the failures of its servers.
 func (in *Input) Again(ctx context.Context, d oracle.Driver) []failure.Signature {
+	if in.Repeat == nil { // only an earlier process has run it
+		in = runIn(Begin(ctx, Input{Repeat: onlyStart})).input
+	}
 	own, cancel := context.WithCancel(Begin(in.settings, *in))
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
@@ -139,6 +140,16 @@ func TryStart(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) error 
 		BuildOf(d).Add(ctx, failure.Refusal(with), err.Error())
 	}
 	return err
+}
+
+// AddFailedStart records the crash or the hang of the server that a driver starts while it is opened, if err is one.
+func (b *Build) AddFailedStart(ctx context.Context, err error) {
+	ctx = Probing(ctx, "its first start", onlyStart)
+	if exit, exited := errors.AsType[*oracle.ExitError](err); exited && exit.Crashed {
+		b.Add(ctx, failure.Exit(exit), exit.Error())
+	} else if errors.Is(err, oracle.ErrSilent) && ctx.Err() == nil {
+		b.Add(ctx, failure.Hang, err.Error())
+	}
 }
 
 func neverGotReady(err error) bool {

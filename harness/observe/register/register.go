@@ -1,6 +1,6 @@
 // Package register keeps the failures of a run or a campaign: every crash, hang, sanitizer's report and broken check of either build,
 // and the counts and rulings of their trials. It also keeps the entries of a run, which show whether all that was planned or seen has an
-// outcome (entries.go).
+// outcome (entries.go), and carries open failures from one process to the next (carry.go).
 //
 // Crashes and reports are recorded by the driver that starts the servers (watch.go), so no caller can overlook one. Engines add what only
 // they can see. The package decides nothing: package judge reads the counts, and enters its rulings (trials.go).
@@ -45,7 +45,14 @@ type Row struct {
 	Step int
 	// Log is the server's log. Only the first row with each key has it.
 	Log string
+	// Earlier is set if an earlier process has seen the failure. shared then says that its reference had it too.
+	Earlier bool
+	shared  bool
 }
+
+// needsRuling reports whether the judge must see a row even if no engine reports it. Broken checks are left to the engine that has seen them,
+// because an input that a reduction tries may be invalid, and break one on a correct server.
+func (r Row) needsRuling() bool { return r.Earlier || r.Signature.OfProcess() || r.Signature.Halts() }
 
 // Build has the rows of one build.
 type Build struct {
@@ -61,8 +68,15 @@ type Build struct {
 
 	// followers are called with the first row of each key.
 	followers map[*func(Row)]bool
+	// changed is called, without the mutex, after a change that the next process may have to know.
+	changed func()
 
-	trials // of the target only
+	// The rest is of the target only. earlier has the failures that an earlier process has left open.
+	earlier []Row
+	// suspects has the first row that [Register.Suspect] was given for each place, and suspected counts those that wait for their ruling.
+	suspects  []Row
+	suspected map[string]int
+	trials
 }
 
 // failureKey identifies a failure on one input, or on any input if that is empty.
@@ -77,7 +91,10 @@ func (r Row) key() failureKey {
 }
 
 func newBuild() *Build {
-	return &Build{examples: map[failureKey]int{}, running: map[*node]bool{}, followers: map[*func(Row)]bool{}, trials: newTrials()}
+	return &Build{
+		examples: map[failureKey]int{}, running: map[*node]bool{}, followers: map[*func(Row)]bool{}, changed: func() {},
+		suspected: map[string]int{}, trials: newTrials(),
+	}
 }
 
 // Add records a failure that an engine has seen in the run of a context, unless the driver has recorded it already. After a shortage, such as a
@@ -95,7 +112,8 @@ func (b *Build) add(run *Run, s failure.Signature, log string) {
 	row := Row{Signature: s, Input: run.input, Step: int(run.step.Load())}
 	var followers []*func(Row)
 	b.mu.Lock()
-	if _, seen := b.examples[row.key()]; seen {
+	_, seen := b.examples[row.key()]
+	if seen {
 		row.Input = &Input{Name: run.input.Name, Probe: run.input.Probe} // keeping every input of a long campaign would fill the heap
 	} else {
 		b.examples[row.key()], row.Log = len(b.rows), log
@@ -103,6 +121,9 @@ func (b *Build) add(run *Run, s failure.Signature, log string) {
 	}
 	b.rows = append(b.rows, row)
 	b.mu.Unlock()
+	if !seen {
+		b.changed()
+	}
 	for _, notify := range followers {
 		(*notify)(row)
 	}
@@ -110,14 +131,11 @@ func (b *Build) add(run *Run, s failure.Signature, log string) {
 
 // Follow calls notify with an example of each failure that the build has had, and with each new one as it is recorded, until stop is called.
 func (b *Build) Follow(notify func(Row)) (stop func()) {
-	var earlier []Row
 	b.mu.Lock()
 	b.followers[&notify] = true
-	for _, at := range slices.Sorted(maps.Values(b.examples)) {
-		earlier = append(earlier, b.rows[at])
-	}
+	examples := b.exampleRows()
 	b.mu.Unlock()
-	for _, row := range earlier {
+	for _, row := range examples {
 		notify(row)
 	}
 	return func() {
@@ -146,6 +164,17 @@ func (b *Build) Has(s failure.Signature) bool {
 	return false
 }
 
+// IsShared reports whether the reference has had the failure of a row on the same input. If the input is not known, any input counts.
+func (r Register) IsShared(row Row) bool {
+	switch {
+	case row.shared:
+		return true
+	case row.Input.Name == "":
+		return !row.Signature.Vague() && r.Reference.Has(row.Signature)
+	}
+	return slices.ContainsFunc(r.Reference.On(row.Input.Name), func(other Row) bool { return other.Signature.SamePlace(row.Signature) })
+}
+
 // On returns the rows of the input with a name.
 func (b *Build) On(input string) (rows []Row) {
 	b.mu.Lock()
@@ -160,8 +189,6 @@ func (b *Build) On(input string) (rows []Row) {
 
 // Unruled returns an example of each failure of the target that no ruling covers, first those that a file replays. It includes what
 // the running servers have logged.
-//
-// Broken checks are left to the engine that has seen them, because an input that a reduction tries may be invalid, and break one on a correct server.
 func (r Register) Unruled() (rows []Row) {
 	r.Reference.flush()
 	r.Target.flush()
@@ -169,9 +196,9 @@ func (r Register) Unruled() (rows []Row) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var withoutFile []Row
-	for _, at := range slices.Sorted(maps.Values(b.examples)) {
-		switch row := b.rows[at]; {
-		case !row.Signature.OfProcess() && !row.Signature.Halts() || b.covers(row):
+	for _, row := range slices.Concat(b.exampleRows(), b.earlier) {
+		switch {
+		case !row.needsRuling(), b.covers(row):
 		case row.Input.Claimed != nil && row.Input.Claimed():
 		case row.Input.File == nil:
 			withoutFile = append(withoutFile, row)

@@ -32,6 +32,16 @@ type Pooled struct {
 	Sightings int `json:"sightings,omitempty"`
 }
 
+// Standing says what the rulings on a failure leave to a later process.
+type Standing int
+
+// The standings. The zero value is that of a failure without a ruling.
+const (
+	Passed    Standing = iota + 1 // nothing is left
+	Postponed                     // its trial was cut short
+	Blamed                        // a result of this process reports it
+)
+
 // trials has the counts and the rulings of a build's failures. The build's mutex guards it.
 type trials struct {
 	counts map[failureKey]Counts
@@ -39,6 +49,7 @@ type trials struct {
 	// finding.
 	sightings, excused map[string]int
 	reported           map[string]bool
+	standing           map[string]Standing
 	// tried has the rows that have had a trial of their own.
 	tried map[failureKey]bool
 }
@@ -46,7 +57,7 @@ type trials struct {
 func newTrials() trials {
 	return trials{
 		counts: map[failureKey]Counts{}, sightings: map[string]int{}, excused: map[string]int{}, reported: map[string]bool{},
-		tried: map[failureKey]bool{},
+		tried: map[failureKey]bool{}, standing: map[string]Standing{},
 	}
 }
 
@@ -98,8 +109,12 @@ func (r Register) Sight(s failure.Signature) int {
 // Excuse notes a ruling that lets a failure pass on some input.
 func (r Register) Excuse(s failure.Signature) {
 	t, unlock := r.lock()
-	defer unlock()
 	t.excused[s.Place()]++
+	isFirst := t.excused[s.Place()] == 1
+	unlock()
+	if isFirst {
+		r.Target.changed()
+	}
 }
 
 // Excused returns how many rulings have let a failure pass.
@@ -116,9 +131,23 @@ func (r Register) Report(s failure.Signature) {
 	t.reported[s.Place()] = true
 }
 
+// Stand notes the standing that a ruling gives a failure. Once it is blamed, no other ruling changes that.
+func (r Register) Stand(s failure.Signature, now Standing) {
+	t, unlock := r.lock()
+	before := t.standing[s.Place()]
+	if before != Blamed {
+		t.standing[s.Place()] = now
+	}
+	unlock()
+	if before != now {
+		r.Target.changed()
+	}
+}
+
 // Close notes that a row of [Register.Unruled] has had its trial.
 func (r Register) Close(row Row) {
 	t, unlock := r.lock()
-	defer unlock()
 	t.tried[row.key()] = true
+	unlock()
+	r.Target.changed()
 }

@@ -46,7 +46,7 @@ type driver struct {
 
 func (d *driver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
 	n := &node{driver: d}
-	n.run.Store(runIn(ctx))
+	n.assign(ctx)
 	started, err := d.Driver.Start(ctx, spec)
 	if err != nil {
 		n.noteExit(err)
@@ -79,8 +79,14 @@ func (b *Build) flush() {
 // Assign attributes the later failures of a running node to the input of ctx.
 func Assign(ctx context.Context, n oracle.Node) {
 	if watched, ok := n.(*node); ok {
-		watched.run.Store(runIn(ctx))
+		watched.assign(ctx)
 	}
+}
+
+func (n *node) assign(ctx context.Context) {
+	run := runIn(ctx)
+	n.run.Store(run)
+	n.driver.build.meet(run.input)
 }
 
 // node is inspected whenever its process may have ended.

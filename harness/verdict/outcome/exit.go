@@ -61,9 +61,11 @@ func ExitCode(e Ending) int {
 		return ExitDifferent
 	case e.Shortage:
 		return ExitNothing
+	case e.StaleBaseline, e.Unreached:
+		return ExitDifferent
 	case compared != ExitOK:
 		return compared
-	case e.StaleBaseline, e.Unreached, e.FailedCheck:
+	case e.FailedCheck:
 		return ExitDifferent
 	case e.UndecidedCheck:
 		return ExitInconclusive

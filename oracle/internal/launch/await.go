@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // ErrEnded is returned by Await if the server ended before it was ready.
@@ -79,7 +80,7 @@ func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %w", *reason.Load(), endOf(ctx))
 		}
-		before := reason.Swap(&errSilent) // for as long as the PING takes
+		before := reason.Swap(&oracle.ErrSilent) // for as long as the PING takes
 		err := ping(ctx, w.Addr, w.HasPassword)
 		if errors.Is(err, errUnknown) {
 			refusals++
@@ -89,7 +90,7 @@ func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
 			return nil
 		case err == nil || errors.Is(err, ErrUnusable):
 			return err
-		case errors.Is(err, errNoConnection) || ctx.Err() != nil && !errors.Is(err, errSilent): // it was interrupted, which proves nothing
+		case errors.Is(err, errNoConnection) || ctx.Err() != nil && !errors.Is(err, oracle.ErrSilent): // it was interrupted, which proves nothing
 			reason.Store(before)
 		default:
 			reason.Store(&err)

@@ -36,8 +36,8 @@ func TestNegotiate(t *testing.T) {
 // Only an exit is a refusal: a server that hangs is not started again and again.
 func TestNegotiateStopsAtOtherFailures(t *testing.T) {
 	starts := 0
-	_, err := Negotiate([]string{"server"}, func(Directives) error { starts++; return errSilent })
-	if !errors.Is(err, errSilent) || starts != 1 {
+	_, err := Negotiate([]string{"server"}, func(Directives) error { starts++; return oracle.ErrSilent })
+	if !errors.Is(err, oracle.ErrSilent) || starts != 1 {
 		t.Errorf("%v after %d starts", err, starts)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -60,7 +61,6 @@ func AddressInUse(output string) bool {
 // Reasons why a server is not ready yet.
 var (
 	ErrNotListening = errors.New("nothing listens on 127.0.0.1:{port}")
-	errSilent       = errors.New("it accepts connections but does not answer PING")
 	errNoConnection = errors.New("no connection was made in time")
 	errCloses       = errors.New("it closes the connection instead of answering PING")
 	errLoading      = errors.New("it answers PING with LOADING")
@@ -94,7 +94,7 @@ func ping(ctx context.Context, addr netip.AddrPort, hasPassword bool) error {
 	case failed && op.Op == "dial" && op.Timeout():
 		return errNoConnection
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
-		return errSilent
+		return oracle.ErrSilent
 	case err != nil:
 		return errCloses
 	case !v.IsError():
