@@ -23,12 +23,12 @@ func TestMergeIsIncompleteUntilAnOpenEntryIsRepeated(t *testing.T) {
 	}
 }
 
-func TestPublicSummaryNamesOnlyTheCasesToRepeat(t *testing.T) {
+func TestPublicSummaryNamesOnlyTheCasesToRepeatAndThatSomethingHasFailed(t *testing.T) {
 	s := Summary{Cases: []CaseEntry{{Case: "a/open", Verdict: verdict.Pass}}, Open: []register.Entry{
 		{Kind: register.KindFailure, Input: "a/open", Detail: "assertion in clusterCron"},
 		{Kind: register.KindFailure, Input: "the probe for TLS", Detail: "assertion in tlsInit"},
 	}}
-	if got, want := s.WithoutShipped().Open, []register.Entry{{Input: "a/open"}}; !slices.Equal(got, want) {
+	if got, want := s.WithoutShipped().Open, []register.Entry{{Input: "a/open"}, {Kind: register.KindFailure}}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -61,6 +61,8 @@ func ExitCode(e Ending) int {
 		return ExitDifferent
 	case e.Shortage:
 		return ExitNothing
+	case compared == ExitInconclusive: // an entry may seem stale, or a command unused, only because its case has had no clear result
+		return compared
 	case e.StaleBaseline, e.Unreached:
 		return ExitDifferent
 	case compared != ExitOK:
