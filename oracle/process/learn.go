@@ -61,7 +61,7 @@ func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) 
 	defer func() { d.learning = false }()
 	d.defaults, err = launch.Negotiate(d.opt.Binary.Argv, func(ds launch.Directives) error {
 		d.defaults = ds
-		n, err := d.start(ctx, oracle.NodeSpec{Name: "probe"})
+		n, err := d.startTrial(ctx)
 		if err != nil {
 			return err
 		}
@@ -79,6 +79,21 @@ func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) 
 		}
 	}
 	return info, err
+}
+
+// startTrial starts a server with the directives that are being tried. Some servers refuse a directive by crashing, so a crash counts as a failure
+// only if a second start does not repeat it.
+func (d *Driver) startTrial(ctx context.Context) (*node, error) {
+	spec := oracle.NodeSpec{Name: "probe"}
+	n, first := d.start(ctx, spec)
+	if exit, ok := errors.AsType[*oracle.ExitError](first); !ok || !exit.Crashed || d.opt.Failed == nil {
+		return n, first
+	}
+	n, err := d.start(ctx, spec)
+	if _, exited := errors.AsType[*oracle.ExitError](err); !exited {
+		d.opt.Failed(first)
+	}
+	return n, err
 }
 
 // checkAlive finds out whether a server that has not described itself only lacks INFO, or has failed. It returns the failure, or nil.

@@ -25,9 +25,24 @@ type exception struct {
 
 var exceptions = []exception{
 	{
-		// A wrong answer is not a failure. In a case, a reply that is not RESP is only that.
-		"a wrong answer in a case",
-		func(u *user, f *sighting) bool { return f.Effect == faulty.Garbling && u.Engine.isRun() },
+		// A wrong answer is not a failure. In a case, a reply that is not RESP is only that, and in a probe it shows a missing feature.
+		"a wrong answer in a case or a probe",
+		func(u *user, f *sighting) bool {
+			return f.Effect == faulty.Garbling && (u.Engine.isRun() || f.Node == "probe")
+		},
+	},
+	{
+		// A stop cancels the step that is under way, and nobody reads its answers. A crash shows all the same.
+		"stopped before it had read the answer",
+		func(u *user, f *sighting) bool {
+			stop := f.step.stoppedAt
+			if stop.IsZero() && u.Engine.isRun() {
+				stop = f.step.deadline
+			}
+			isAnswer := f.Effect == faulty.Garbling || f.Effect == faulty.Contradicting
+			isRecent := !stop.IsZero() && stop.Sub(f.seenAt) < noteTime
+			return isAnswer && isRecent && f.wasRunningAtStop()
+		},
 	},
 	{
 		// A process that gets SIGKILL cannot write down what it has not yet noticed.
@@ -39,9 +54,8 @@ var exceptions = []exception{
 		// at the stop had not got that far.
 		"stopped before the hang had lasted its limit",
 		func(_ *user, f *sighting) bool {
-			wasThere := func(at time.Time) bool { return !at.IsZero() && (f.goneAt.IsZero() || f.goneAt.After(at)) }
 			isShort := f.goneAt.Sub(f.seenAt) < longestSilence
-			return f.Effect == faulty.Hanging && isShort && (wasThere(f.step.stoppedAt) || wasThere(f.step.deadline))
+			return f.Effect == faulty.Hanging && isShort && f.wasRunningAtStop()
 		},
 	},
 	{
@@ -76,6 +90,12 @@ func (u *user) needsRerun(f *sighting) bool {
 		return u.Engine.has("swarm")
 	}
 	return f.Effect != faulty.Crashing
+}
+
+// wasRunningAtStop reports whether the server's process was still there when a signal or --max-time stopped its step.
+func (f *sighting) wasRunningAtStop() bool {
+	wasThere := func(at time.Time) bool { return !at.IsZero() && (f.goneAt.IsZero() || f.goneAt.After(at)) }
+	return wasThere(f.step.stoppedAt) || wasThere(f.step.deadline)
 }
 
 func (u *user) last() *step { return u.steps[len(u.steps)-1] }

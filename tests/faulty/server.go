@@ -16,6 +16,7 @@ import (
 	"regexp"
 	"runtime"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -117,7 +118,9 @@ const Operator = "operator"
 type proxy struct {
 	Server
 	// backend is the node's address for clients.
-	backend  string
+	backend string
+	// node is as in [Sighting].
+	node     string
 	loses    func() bool
 	wrong    bool // in this start
 	requests atomic.Int64
@@ -141,6 +144,7 @@ func (s Server) Serve(conf string) {
 	check(err)
 	port := directive(text, "port", 0)
 	p := &proxy{Server: s, backend: fmt.Sprint("127.0.0.2:", port)}
+	p.node, _, _ = strings.Cut(filepath.Base(filepath.Dir(conf)), ".")
 	p.wrong = p.Kind == WrongStart && p.count(Starts)%5 == p.Start
 	p.prepareBuild(conf, text)
 	args := []string{conf, "--bind", "127.0.0.2"}

@@ -53,6 +53,8 @@ type Sighting struct {
 	PID    int
 	// Request is the value of the counter [Requests] at that moment.
 	Request int64
+	// Node is the name that slotdiff has given the server's directory, such as "a" or "probe".
+	Node string
 }
 
 // Sightings reads the witness.
@@ -67,7 +69,7 @@ func (s Server) Sightings() ([]Sighting, error) {
 			break // it is being written
 		}
 		var one Sighting
-		if _, err := fmt.Sscan(line, &one.Effect, &one.PID, &one.Request); err != nil {
+		if _, err := fmt.Sscan(line, &one.Effect, &one.PID, &one.Request, &one.Node); err != nil {
 			return nil, fmt.Errorf("line %q of the witness: %w", line, err)
 		}
 		all = append(all, one)
@@ -89,7 +91,7 @@ func (p *proxy) testify() {
 	file, err := os.OpenFile(filepath.Join(p.Dir, witnessFile), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	check(err)
 	defer file.Close()
-	_, err = fmt.Fprintln(file, p.Fault.Effect, os.Getpid(), p.Count(Requests))
+	_, err = fmt.Fprintln(file, p.Fault.Effect, os.Getpid(), p.Count(Requests), p.node)
 	check(err)
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
@@ -111,7 +112,7 @@ func (t *trial) apart(args ...string) resp.Value {
 
 func (t *trial) close() {
 	if t.err != nil {
-		_ = client.Health(t.ctx, t.node) // it waits for a node that is dying
+		_ = register.Health(t.ctx, t.node) // it waits for a node that is dying
 	}
 	if t.conn != nil {
 		t.conn.Close()

@@ -106,17 +106,34 @@ const probeTimeout = 4 * time.Second
 // Probe starts a node and finds out what it lacks. prepare, if not nil, is called with the node and its id, if it has one, before its
 // commands are tried: some servers answer nothing before they have a topology.
 //
-// A crash is never taken for a missing feature, because a baseline could then accept it. The feature counts as present, and its cases
-// report the crash.
+// A crash or a hang is never taken for a missing feature, because a baseline could then accept it. The feature counts as present, and its cases
+// report the failure.
 func Probe(ctx context.Context, d oracle.Driver, prepare func(n oracle.Node, id string) error) (*Server, error) {
 	ctx = register.Probing(ctx, "the probe of features", func(ctx context.Context, d oracle.Driver) { _, _ = Probe(ctx, d, prepare) })
 	p := &prober{driver: d, found: Server{prepare: prepare}}
 	found, err := p.probe(ctx)
-	if _, limited := d.(oracle.Limited); err != nil || !p.crashed || limited {
+	_, limited := d.(oracle.Limited)
+	if isHealthy := err == nil && !p.crashed && found.Broken == nil; isHealthy || err != nil || limited {
 		return found, err
 	}
-	// Chance has decided which questions were answered before the crash.
-	return (&prober{driver: d, found: Server{prepare: prepare}, serial: true}).probe(ctx)
+	// Chance has decided which questions were answered before a crash, and it may have broken a check.
+	again, err := (&prober{driver: d, found: Server{prepare: prepare}, serial: p.crashed}).probe(ctx)
+	if err == nil && !p.crashed {
+		again.Broken = keepSteady(ctx, d, found.Broken, again.Broken)
+	}
+	return again, err
+}
+
+// keepSteady returns the invariants that both of two probes have found broken. It records the others as failures, since no case may show them again.
+func keepSteady(ctx context.Context, d oracle.Driver, first, second []failure.Signature) (steady []failure.Signature) {
+	for _, s := range slices.Concat(first, second) {
+		if !slices.Contains(first, s) || !slices.Contains(second, s) {
+			register.BuildOf(d).Add(ctx, s, "")
+		} else if !slices.Contains(steady, s) {
+			steady = append(steady, s)
+		}
+	}
+	return steady
 }
 
 func (p *prober) probe(ctx context.Context) (*Server, error) {
@@ -382,7 +399,7 @@ func (p *prober) tryOn(ctx context.Context, n oracle.Node, args ...string) (repl
 		return reply, ""
 	case err == nil:
 		return reply, fmt.Sprintf("%+.100q", "-"+string(reply.Str))
-	case client.Health(ctx, n) != nil:
+	case register.Health(ctx, n) != nil:
 		return resp.Value{}, ""
 	case client.IsTimeout(err):
 		return reply, "no reply"
@@ -448,7 +465,7 @@ func (p *prober) askBus(ctx context.Context) {
 		p.found.Dialect = bus.Detect(slices.Concat(signature, rest))
 		return
 	}
-	if client.Health(ctx, p.node) == nil {
+	if register.Health(ctx, p.node) == nil {
 		p.lacks(Bus, "the bus port does not answer Redis's PING and MEET packets")
 	}
 	p.untried(Bus)

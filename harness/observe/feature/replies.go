@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
@@ -125,7 +126,7 @@ func (p *prober) askPipeline(ctx context.Context) {
 		}
 	}
 	switch {
-	case err != nil && client.Health(ctx, p.node) == nil:
+	case err != nil && register.Health(ctx, p.node) == nil:
 		p.problem("It does not answer every command of a pipeline, so the cases that send one will fail.")
 	case misplaced && 2*pongs == len(pipeline):
 		p.problem("The replies to a pipeline come out of order, so the cases that send one will fail.")

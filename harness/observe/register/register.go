@@ -51,8 +51,11 @@ type Row struct {
 }
 
 // needsRuling reports whether the judge must see a row even if no engine reports it. Broken checks are left to the engine that has seen them,
-// because an input that a reduction tries may be invalid, and break one on a correct server.
-func (r Row) needsRuling() bool { return r.Earlier || r.Signature.OfProcess() || r.Signature.Halts() }
+// because an input that a reduction tries may be invalid, and break one on a correct server. A probe has no engine.
+func (r Row) needsRuling() bool {
+	isOfServer := r.Signature.OfProcess() || r.Signature.Halts()
+	return isOfServer || r.Earlier || r.Input.Probe
+}
 
 // Build has the rows of one build.
 type Build struct {

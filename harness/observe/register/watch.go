@@ -52,7 +52,7 @@ func (d *driver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, 
 		n.noteExit(err)
 		return nil, err
 	}
-	n.Node = started
+	n.Node, n.beforeStop = started, n.checkAtStop(ctx)
 	d.build.mu.Lock()
 	defer d.build.mu.Unlock()
 	d.build.running[n] = true
@@ -95,7 +95,8 @@ type node struct {
 	driver *driver
 	run    atomic.Pointer[Run]
 	// recorded has the place of each failure that already has a row.
-	recorded sync.Map
+	recorded   sync.Map
+	beforeStop func()
 }
 
 func (n *node) record(s failure.Signature, log func() string) {
@@ -161,6 +162,7 @@ func (n *node) Restart(ctx context.Context) error {
 }
 
 func (n *node) Stop() (err error) {
+	n.beforeStop()
 	n.end(func() { err = n.Node.Stop() })
 	b := n.driver.build
 	b.mu.Lock()

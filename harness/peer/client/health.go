@@ -27,6 +27,9 @@ const (
 	tries = 3
 )
 
+// LateAnswer is the timeout of one more PING to a server that hangs. If it answers that, the machine may merely have been slow.
+const LateAnswer = 10 * time.Second
+
 // crashReportTime is how long a server may live on after it stops answering. Redis uses it to write a crash report.
 const crashReportTime = 3 * time.Second
 

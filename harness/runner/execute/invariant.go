@@ -153,18 +153,18 @@ func (s *side) checkDeferred(ctx context.Context) *verdict.Fault {
 		if n.checksDeferred {
 			id, err := s.checkNode(ctx, n)
 			if err != nil {
-				return s.fault(err)
+				return s.fault(ctx, err)
 			}
 			if id != "" {
 				s.names.Rename(name, id)
 			}
 		}
 		if err := s.unlessSetAside(n.checkFresh(ctx)); err != nil {
-			return s.fault(err)
+			return s.fault(ctx, err)
 		}
 	}
 	if err := s.checkLogs(); err != nil {
-		return s.fault(err)
+		return s.fault(ctx, err)
 	}
 	return nil
 }

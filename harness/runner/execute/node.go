@@ -50,7 +50,7 @@ type node struct {
 	unwritable []string // the files that a step has obstructed
 
 	missing        client.Missing // the commands that its server does not have
-	retryPing      bool           // a node that hangs is pinged once more; see lateAnswer
+	retryPing      bool           // a node that hangs is pinged once more; see client.LateAnswer
 	checksDeferred bool           // its invariants and its health are checked only at the end of the case
 	// denied is set once an invariant was left out, because the node refuses its query.
 	denied        bool
@@ -145,7 +145,7 @@ func (n *node) ping(ctx context.Context) error {
 		return err
 	}
 	hang := verdict.Fault{Kind: verdict.FaultHang, Node: n.name, Detail: err.Error()}
-	if n.retryPing && client.Ping(ctx, n.listening().Addr(), slowdown.Limit(ctx, lateAnswer)) == nil {
+	if n.retryPing && client.Ping(ctx, n.listening().Addr(), slowdown.Limit(ctx, client.LateAnswer)) == nil {
 		hang.Timing, hang.AnsweredLater = true, true
 		hang.Detail += "; it answered later"
 	}
@@ -172,6 +172,3 @@ func (n *node) pingEachThread(ctx context.Context) error {
 	return nil
 }
 
-// lateAnswer is the timeout of a second PING to a node that hangs. If the node answers, the machine may merely have been slow, and the case
-// is retried.
-const lateAnswer = 10 * time.Second

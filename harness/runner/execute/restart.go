@@ -77,7 +77,7 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 		n := s.nodes[name]
 		if n.peer || n.missing&client.NoSaveConfig != 0 || n.driver == s.driver && s.server.Lacks.Has(feature.NodesConf) {
 			if err := s.restartInPlace(ctx, n); err != nil {
-				return nil, s.fault(err)
+				return nil, s.fault(ctx, err)
 			}
 			continue
 		}
@@ -86,14 +86,14 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 			continue
 		}
 		if err := n.save(ctx, s.traits.RestrictsUser); err != nil {
-			return nil, s.fault(err)
+			return nil, s.fault(ctx, err)
 		}
 		if slices.ContainsFunc(n.spec.Directives, func(d [2]string) bool { return d[0] == "cluster-config-file" && d[1] != "nodes.conf" }) {
 			continue
 		}
 		conf, err := n.live.ReadFile("nodes.conf")
 		if err != nil {
-			return nil, s.fault(n.broken("after SAVECONFIG its nodes.conf cannot be read: %v", err))
+			return nil, s.fault(ctx, n.broken("after SAVECONFIG its nodes.conf cannot be read: %v", err))
 		}
 		out = append(out, saved{n, s.names.CurrentID(name), conf, stateOf(s.role, n.driver, s.confShape(conf))})
 	}
@@ -106,7 +106,7 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 func (s *side) startSaved(ctx context.Context, files []saved, proven *Proofs) *verdict.Fault {
 	for _, f := range files {
 		if err := proven.prove(ctx, s.budget, f.state, func() error { return s.startFrom(ctx, f) }); err != nil {
-			return s.fault(err)
+			return s.fault(ctx, err)
 		}
 	}
 	return nil

@@ -198,7 +198,7 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 	case errors.As(err, &need):
 		a.Lacks = need.Lacks()
 	case err != nil:
-		a.Fault = s.fault(withCause(ctx, err))
+		a.Fault = s.fault(ctx, withCause(ctx, err))
 		switch {
 		case a.Fault.Kind != verdict.FaultHarness || ctx.Err() != nil:
 		case s.answersWith(st, err):
@@ -305,16 +305,29 @@ func (f *faultError) Error() string {
 }
 
 // fault converts an error to a [verdict.Fault]: a failure of a server, or else an error of the harness. If a node of the side has died, that crash
-// takes precedence.
-func (s *side) fault(err error) *verdict.Fault {
+// takes precedence. A timeout is a hang if a node has one.
+func (s *side) fault(ctx context.Context, err error) *verdict.Fault {
 	if dead := s.crashed(); dead != nil {
 		return dead
+	}
+	if client.IsTimeout(err) {
+		err = cmp.Or(s.silentNode(ctx), err)
 	}
 	if f, ok := errors.AsType[*faultError](err); ok {
 		f.Detail = s.names.Fold(f.Detail)
 		return &f.Fault
 	}
 	return &verdict.Fault{Kind: verdict.FaultHarness, Detail: s.names.Fold(err.Error())}
+}
+
+// silentNode returns the failure of the first node that does not answer PING, or nil.
+func (s *side) silentNode(ctx context.Context) error {
+	for _, name := range s.order {
+		if f, ok := errors.AsType[*faultError](s.nodes[name].explain(ctx, nil)); ok {
+			return f
+		}
+	}
+	return nil
 }
 
 // crashed returns the crash of the first node that exited unexpectedly, or nil.
