@@ -102,7 +102,7 @@ stands for its fixed bugs.
 	episodeFlags(cmd.Flags(), &request.Episodes)
 	untestedFlags(cmd.Flags(), &opt.Untested)
 	cmd.Flags().StringSliceVar(&request.Profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
-	cmd.Flags().StringVar(&request.RestOf, "rest-of", "", "run only the cases and episodes that the run in this `directory` did not get to")
+	cmd.Flags().StringVar(&request.RestOf, "rest-of", "", "run only what the stopped or killed run in this `directory` has left")
 	cmd.Flags().StringSliceVar(&request.Commands, "command", nil, "run only the cases that send one of these `commands`")
 	cmd.Flags().BoolVar(&onlyFailed, "failed", false, "run the cases that failed last time, with the same servers and flags")
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")
