@@ -71,13 +71,13 @@ func (b *Build) Probe(ctx context.Context) (library string, err error) {
 	if library, err = Library(ctx); err != nil {
 		return "", err
 	}
-	d := register.Unwatched(b.Driver) // other probes have started the server without the library
-	if err := check(ctx, Config{Library: library, TurnLimit: b.TurnLimit}, d); err != nil {
+	if err := b.checkStart(ctx, library); err != nil {
 		return "", err
 	}
 	if b.Run == nil {
 		return library, nil
 	}
+	d := register.Unwatched(b.Driver)
 	var observed [2]string
 	var both errgroup.Group
 	for i := range observed {
@@ -90,6 +90,37 @@ func (b *Build) Probe(ctx context.Context) (library string, err error) {
 		err = errVaries
 	}
 	return library, err
+}
+
+// checkStart starts a server with the library. The library may be why it crashes, so a crash is entered in the register only if a second start does
+// not repeat it.
+func (b *Build) checkStart(ctx context.Context, library string) error {
+	start := func() error {
+		return check(ctx, Config{Library: library, TurnLimit: b.TurnLimit}, register.Unwatched(b.Driver))
+	}
+	err := start()
+	first, hasEnded := errors.AsType[*endedError](err)
+	if !hasEnded || !first.exit.Crashed {
+		return err
+	}
+	probing, build := b.probingStart(ctx), register.BuildOf(b.Driver)
+	cleared := build.SuspectIn(probing, failure.Exit(first.exit), first.exit.Error())
+	if err = start(); ctx.Err() != nil {
+		return err
+	}
+	if _, repeats := errors.AsType[*endedError](err); !repeats {
+		build.Add(probing, failure.Exit(first.exit), first.exit.Error())
+	}
+	cleared()
+	return err
+}
+
+// probingStart returns the context for the failures of a server that starts in virtual time.
+func (b *Build) probingStart(ctx context.Context) context.Context {
+	return register.Probing(ctx, "a start in virtual time", func(ctx context.Context, d oracle.Driver) {
+		_, err := (&Build{Driver: d, Hook: b.Hook, TurnLimit: b.TurnLimit}).Probe(ctx)
+		enterStall(ctx, d, err)
+	})
 }
 
 // Pair is the builds of a campaign.
@@ -144,10 +175,7 @@ func (b *Build) report(ctx context.Context, err error) {
 	if failed, ok := errors.AsType[*InputError](err); ok {
 		failed.Report()
 	} else {
-		enterStall(register.Probing(ctx, "a start in virtual time", func(ctx context.Context, d oracle.Driver) {
-			_, err := (&Build{Driver: d, Hook: b.Hook, TurnLimit: b.TurnLimit}).Probe(ctx)
-			enterStall(ctx, d, err)
-		}), b.Driver, err)
+		enterStall(b.probingStart(ctx), b.Driver, err)
 	}
 }
 

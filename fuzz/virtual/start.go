@@ -135,7 +135,7 @@ func check(ctx context.Context, config Config, d oracle.Driver) error {
 	s.hasRealPort = true
 	started, err := d.Start(clock.WithScheduler(ctx, s), oracle.NodeSpec{Name: "probe"})
 	if exit, exited := errors.AsType[*oracle.ExitError](err); exited {
-		return fmt.Errorf("it ends with %s when the library is preloaded", exit.Status)
+		return &endedError{exit}
 	} else if failed, ok := errors.AsType[*oracle.StartError](err); ok {
 		return failed.Cause
 	} else if err != nil {
@@ -153,6 +153,13 @@ func check(ctx context.Context, config Config, d oracle.Driver) error {
 		return fmt.Errorf("its timers are real, because it reads the processor's own clock (%s)", m[1])
 	}
 	return nil
+}
+
+// endedError says that a server has ended while it started with the library.
+type endedError struct{ exit *oracle.ExitError }
+
+func (e *endedError) Error() string {
+	return fmt.Sprintf("it ends with %s when the library is preloaded", e.exit.Status)
 }
 
 // processorClock matches the INFO of a server that needs no call to read its monotonic clock. On arm64, no library can keep it from that.

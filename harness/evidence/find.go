@@ -72,7 +72,9 @@ func IsUnfinished(dir string) bool {
 		return fileutil.IsRunName(strings.TrimPrefix(name, partialPrefix))
 	case has("summary.json"):
 		return false
-	default:
-		return fileutil.IsRunName(name) && slices.ContainsFunc([]string{"log.jsonl", "state.json", "engines"}, has)
+	case !fileutil.IsRunName(name):
+		return false
 	}
+	entries, _ := os.ReadDir(dir) // an unreadable directory has no result either
+	return len(entries) == 0 || slices.ContainsFunc([]string{"log.jsonl", "state.json", "engines"}, has)
 }

@@ -17,13 +17,13 @@ import (
 func Key(startedUTC, shard string) string { return strings.TrimSpace(startedUTC + " " + shard) }
 
 // CheckUnfinished returns an error for each unfinished directory that none of the results has replaced. It also looks next to the results, because
-// a result must not stand in for a later attempt at its shard.
+// a result must not stand in for a later attempt at its shard, nor for one that has seen a failure.
 func CheckUnfinished[S Shard](unfinished []string, results []S) (err error) {
 	var origins []Origin
 	for _, sh := range results {
 		origins = append(origins, sh.Origin())
 	}
-	dirs := slices.Concat(unfinished, laterAttempts(origins))
+	dirs := slices.Concat(unfinished, otherAttempts(origins))
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
 		m, unreadable := mark.Read(dir)
 		if unreadable != nil {
@@ -50,18 +50,22 @@ func flagToContinue(dir string) string {
 	return "--resume " + dir
 }
 
-// laterAttempts returns the unfinished directories next to some results that have begun after one of them, with its command and shard.
-func laterAttempts(results []Origin) (dirs []string) {
+// otherAttempts returns the unfinished directories next to some results that have the command of one of them, and may have its shard. An earlier
+// one counts only if it has a mark.
+func otherAttempts(results []Origin) (dirs []string) {
 	for _, o := range results {
 		entries, _ := os.ReadDir(filepath.Dir(o.Dir)) // an unreadable directory has no entries
 		began, command := splitName(filepath.Base(o.Dir))
 		for _, e := range entries {
 			dir := filepath.Join(filepath.Dir(o.Dir), e.Name())
 			at, its := splitName(strings.TrimPrefix(e.Name(), partialPrefix))
-			if its != command || at < began || !IsUnfinished(dir) {
+			if its != command || !IsUnfinished(dir) {
 				continue
 			}
-			if m, err := mark.Read(dir); err != nil || m.Shard == o.Shard && m.StartedUTC > o.StartedUTC {
+			if at < began && !mark.Exists(dir) {
+				continue
+			}
+			if m, err := mark.Read(dir); err != nil || m.Shard == o.Shard {
 				dirs = append(dirs, dir)
 			}
 		}

@@ -2,7 +2,7 @@
 //
 // A chain is what a user does: a run or a campaign, perhaps in shards, perhaps stopped, perhaps with a damaged file afterwards; then what
 // slotdiff advises; and at the end a merge, or three more nights with --bugs. The servers are those of package faulty, which write each of
-// their failures to a file, the witness. The test knows no outcome of slotdiff. It reads exit codes, the lines that begin with "next:", and
+// their failures to a file, the witness. The test knows no outcome of slotdiff. It reads exit codes, the advice to repeat a command, and
 // the witness, and it has two laws:
 //
 //   - If only the target has failed, the chain does not end green. laws_test.go has the exceptions.

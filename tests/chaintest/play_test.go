@@ -180,7 +180,7 @@ func (u *user) job(night int, isTroubled bool) {
 	}
 }
 
-var toFinish = regexp.MustCompile(`(?m)^next: .*repeat the command with (--rest-of|--resume) (\S+)$`)
+var toFinish = regexp.MustCompile(`(?m)repeat the command with (--rest-of|--resume) (\S+)$`)
 
 // react does what the user does about a step, if that has not finished.
 func (u *user) react(s *step, args []string) {
@@ -212,7 +212,8 @@ func (u *user) merge() {
 	if u.Reference == build {
 		args = append(args, "--new")
 	}
-	if dirs := u.results(); u.ListsDirs && dirs != nil {
+	isHidden := func(dir string) bool { return strings.HasPrefix(filepath.Base(dir), ".") } // as from out/*
+	if dirs := slices.DeleteFunc(u.results(), isHidden); u.ListsDirs && len(dirs) > 0 {
 		u.run(append(args, dirs...), stop{})
 	} else {
 		u.run(append(args, outDir), stop{})
@@ -223,7 +224,7 @@ func (u *user) merge() {
 func (u *user) results() (dirs []string) {
 	entries, _ := os.ReadDir(u.path(outDir)) // there may be none yet
 	for _, e := range entries {
-		if e.IsDir() && !strings.HasPrefix(e.Name(), ".") {
+		if e.IsDir() {
 			dirs = append(dirs, filepath.Join(outDir, e.Name()))
 		}
 	}

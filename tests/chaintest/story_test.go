@@ -34,7 +34,7 @@ func (u *user) story() string {
 				continue
 			}
 			if told++; told <= witnessLines {
-				fmt.Fprintf(&b, "  witness: %s of process %d at request %d\n", f.Effect, f.PID, f.Request)
+				fmt.Fprintf(&b, "  witness: %s of node %s, process %d, at request %d\n", f.Effect, f.Node, f.PID, f.Request)
 			}
 		}
 		if told > witnessLines {

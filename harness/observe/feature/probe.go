@@ -111,29 +111,20 @@ const probeTimeout = 4 * time.Second
 func Probe(ctx context.Context, d oracle.Driver, prepare func(n oracle.Node, id string) error) (*Server, error) {
 	ctx = register.Probing(ctx, "the probe of features", func(ctx context.Context, d oracle.Driver) { _, _ = Probe(ctx, d, prepare) })
 	p := &prober{driver: d, found: Server{prepare: prepare}}
+	defer p.clearSuspects(ctx)
 	found, err := p.probe(ctx)
 	_, limited := d.(oracle.Limited)
 	if isHealthy := err == nil && !p.crashed && found.Broken == nil; isHealthy || err != nil || limited {
 		return found, err
 	}
 	// Chance has decided which questions were answered before a crash, and it may have broken a check.
-	again, err := (&prober{driver: d, found: Server{prepare: prepare}, serial: p.crashed}).probe(ctx)
+	second := &prober{driver: d, found: Server{prepare: prepare}, serial: p.crashed}
+	defer second.clearSuspects(ctx)
+	again, err := second.probe(ctx)
 	if err == nil && !p.crashed {
 		again.Broken = keepSteady(ctx, d, found.Broken, again.Broken)
 	}
 	return again, err
-}
-
-// keepSteady returns the invariants that both of two probes have found broken. It records the others as failures, since no case may show them again.
-func keepSteady(ctx context.Context, d oracle.Driver, first, second []failure.Signature) (steady []failure.Signature) {
-	for _, s := range slices.Concat(first, second) {
-		if !slices.Contains(first, s) || !slices.Contains(second, s) {
-			register.BuildOf(d).Add(ctx, s, "")
-		} else if !slices.Contains(steady, s) {
-			steady = append(steady, s)
-		}
-	}
-	return steady
 }
 
 func (p *prober) probe(ctx context.Context) (*Server, error) {
@@ -233,6 +224,8 @@ type prober struct {
 	found Server
 	// startTime is how long the node took to start, and replyTime the longest that it took to answer.
 	startTime, replyTime time.Duration
+	// suspects has a function for each check in [Server].Broken, which closes its entry in the register.
+	suspects []func()
 	// byRouting are the features whose commands were only answered with a routing error.
 	byRouting Set
 }

@@ -59,8 +59,31 @@ func (p *prober) noteBroken(ctx context.Context) {
 	for _, broken := range p.check(ctx, 0) {
 		if signature := failure.Invariant(broken.What); !slices.Contains(p.found.Broken, signature) {
 			p.found.Broken = append(p.found.Broken, signature)
+			p.suspects = append(p.suspects, register.BuildOf(p.driver).SuspectIn(ctx, signature, ""))
 		}
 	}
+}
+
+// clearSuspects closes the entries of the broken checks, which the cases or [keepSteady] report. A stop leaves them to the next process.
+func (p *prober) clearSuspects(ctx context.Context) {
+	if ctx.Err() != nil {
+		return
+	}
+	for _, cleared := range p.suspects {
+		cleared()
+	}
+}
+
+// keepSteady returns the invariants that both of two probes have found broken. It records the others as failures, since no case may show them again.
+func keepSteady(ctx context.Context, d oracle.Driver, first, second []failure.Signature) (steady []failure.Signature) {
+	for _, s := range slices.Concat(first, second) {
+		if !slices.Contains(first, s) || !slices.Contains(second, s) {
+			register.BuildOf(d).Add(ctx, s, "")
+		} else if !slices.Contains(steady, s) {
+			steady = append(steady, s)
+		}
+	}
+	return steady
 }
 
 // noteBrokenWithKey gives the node a key, so that the invariants of its slots are checked. A server that others may use gets none.

@@ -144,8 +144,15 @@ func (b *Build) exampleRows() (rows []Row) {
 }
 
 // Suspect keeps a failure that a fuzzer has reported open until ruled is called, also if it has no row, like a broken check.
-func (r Register) Suspect(row Row) (ruled func()) {
-	b, place := r.Target, row.Signature.Place()
+func (r Register) Suspect(row Row) (ruled func()) { return r.Target.suspect(row) }
+
+// SuspectIn keeps a failure in the probe of a context open until cleared is called. The probe finds out meanwhile whether to [Build.Add] it.
+func (b *Build) SuspectIn(ctx context.Context, s failure.Signature, log string) (cleared func()) {
+	return b.suspect(Row{Signature: s, Input: runIn(ctx).input, Log: log})
+}
+
+func (b *Build) suspect(row Row) (ruled func()) {
+	place := row.Signature.Place()
 	count := func(n int) {
 		b.mu.Lock()
 		before, known := b.suspected[place]

@@ -171,4 +171,3 @@ func (n *node) pingEachThread(ctx context.Context) error {
 	}
 	return nil
 }
-
