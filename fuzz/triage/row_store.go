@@ -69,7 +69,7 @@ func (s *RowStore) store(row register.Row) {
 	case s.bugs.IsUnfixed(sig): // each replay of that bug would be stored
 		return
 	case sig.Crashed(), sig.Leaks():
-	case sig.Halts() && row.Input.Probe: // no engine reports it, and the machine may be to blame
+	case row.Input.Probe && !sig.Refuses(): // no engine reports it, and the machine may be to blame
 		class = judge.Broken
 	default: // it may be the machine's or the input's, which only its engine can tell
 		return
