@@ -49,6 +49,7 @@ func execute(ctx context.Context, r *opened, f Fuzzer) (_ *campaign.Summary, err
 		}
 		opts.Untested = append(r.leftOut(f), opts.Untested...)
 		if done, err := r.Saved.Prepare(ctx, eng, &opts); done {
+			r.start.Dismiss()
 			return nil, err
 		}
 	}

@@ -42,7 +42,7 @@ func TestFullDiskBlamesNoServer(t *testing.T) {
 	}{
 		"room":                     {smallDisk, crashes, "", 1},
 		"full":                     {smallDisk, crashes, fill, 3},
-		"no inodes":                {largeDisk, crashes, `for i in $(seq 200); do touch "$TMPDIR/$i" 2>/dev/null; done; `, 3},
+		"no inodes":                {largeDisk, crashes, `for i in $(seq 200); do true >"$TMPDIR/$i"; done 2>/dev/null; `, 3},
 		"too small for its file":   {smallDisk, crashes, complain, 3},
 		"complaint despite room":   {largeDisk, crashes, complain, 1},
 		"full and freed":           {smallDisk, crashes, fill + `rm "$TMPDIR/fill"; `, 1},

@@ -30,6 +30,7 @@ type Start struct {
 	keeper  *mark.Keeper
 	// isNew is set if Begin has made the directory, and wasUnfinished if it had a mark already. hasRun is set once a campaign uses it.
 	isNew, wasUnfinished, hasRun bool
+	isDismissed                  bool
 }
 
 // Begin makes and marks the directory of a campaign below root. If resume is not empty, it marks that campaign instead, and takes on its open failures.
@@ -136,12 +137,21 @@ func (s *Start) finish(sum *Summary, shards ...*Summary) error {
 	return s.keeper.Remove()
 }
 
+// Dismiss says that the command has used the servers for a job of its own, such as a reduction, whose failures it reports itself.
+func (s *Start) Dismiss() {
+	if s != nil {
+		s.isDismissed = true
+	}
+}
+
 // Close takes back what [Begin] has done, if no campaign has run. The mark stays if the target has failed or the command was interrupted, because an
 // earlier result must not stand in for such a campaign. The error then says how to go on.
 func (s *Start) Close(interrupted bool) error {
 	switch {
 	case s == nil, s.hasRun:
 		return nil
+	case s.isDismissed && s.isNew:
+		return os.RemoveAll(s.dir)
 	case s.keeper.HasFailures():
 		return fmt.Errorf("the target has failed before the first episode; to have that ruled on, repeat the command with --resume %s", s.dir)
 	case interrupted, s.wasUnfinished:

@@ -224,12 +224,12 @@ var busy = lazyre.New(`_(in_progress|scheduled):1`)
 
 // ownLine waits for the end of a save in the background, and returns the flags, the master and the slots of the node.
 func (w *watcher) ownLine() ([]string, error) {
-	for end := clock.In(w.conn.Timeout); ; time.Sleep(20 * time.Millisecond) {
+	for began := clock.Start(); ; time.Sleep(20 * time.Millisecond) {
 		replies, err := w.send([]string{"INFO", "persistence"}, []string{"CLUSTER", "NODES"})
 		if err != nil {
 			return nil, err
 		}
-		if busy.Match(replies[0].Str) && !end.Passed() {
+		if busy.Match(replies[0].Str) && began.Elapsed() < w.conn.Timeout {
 			continue
 		}
 		for line := range strings.Lines(string(replies[1].Str)) {
