@@ -229,7 +229,7 @@ func (h *History) checkMessages() *record.Violation {
 		switch {
 		case !published[d.value]:
 			return record.Violated(record.Integrity, "a subscriber gets a message that nobody published", "%s", o).When(o.Return)
-		case received[d]:
+		case received[d] && !h.AddressesReused:
 			return record.Violated(record.Integrity, "a subscriber gets a message twice", "%s", o).When(o.Return)
 		}
 		received[d] = true

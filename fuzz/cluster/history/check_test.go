@@ -67,6 +67,17 @@ func TestMessageTwice(t *testing.T) {
 	}
 }
 
+func TestReusedAddressesExcuseOnlyARepeatedMessage(t *testing.T) {
+	h := History{AddressesReused: true, Ops: []Op{op(1, Publish, 0, "m"), op(2, Receive, 0, "m"), op(3, Receive, 0, "m")}}
+	if got := h.Check().Violations; got != nil {
+		t.Errorf("a repeated message: got %v", got)
+	}
+	h.Ops = append(h.Ops, op(4, Receive, 0, "other"))
+	if got := h.Check().Violations; len(got) != 1 || !strings.Contains(got[0].Cause, "nobody published") {
+		t.Errorf("a message that nobody has published: got %v", got)
+	}
+}
+
 // An isolated master is blamed only for the time in which it was seen to run.
 func TestIsolation(t *testing.T) {
 	for gap, want := range map[time.Duration]int{250 * time.Millisecond: 1, 5 * time.Second: 0} {

@@ -131,6 +131,9 @@ type History struct {
 	Lags []Isolation
 	// Suspended has the nodes whose processes were stopped for a time.
 	Suspended map[int]bool
+	// AddressesReused is set once a node may have started at the address of another. Its peers then have two links to it until the first PONG
+	// shows the wrong id, and send each message on both.
+	AddressesReused bool
 	// NodeTimeout is the servers' cluster-node-timeout.
 	NodeTimeout time.Duration
 }

@@ -207,6 +207,7 @@ func (ob *observer) history(data check.Dataset) *history.History {
 	ob.mu.Lock()
 	defer ob.mu.Unlock()
 	h.Isolations = slices.Clone(ob.isolations)
+	h.AddressesReused = plan.ReusesAddresses(&ob.setup) && ob.tokens["event:new-address"]
 	if !ob.exposure.reshuffled {
 		h.Lags = slices.Clone(ob.lags)
 	}
