@@ -132,6 +132,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 	default:
 		stats, err = e.streamEpisode(ctx, seed)
 	}
+	e.bed.explainTimeout(ctx, err)
 	if errors.Is(err, errBothSilent) && e.target != nil {
 		e.bed.close()
 		stats.Cut, e.lastSent, err = 1, nil, nil

@@ -235,6 +235,16 @@ func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (
 	return d, nil
 }
 
+// explainTimeout records a hang of the target, if that is why an episode has ended with an error.
+func (bed *testbed) explainTimeout(ctx context.Context, err error) {
+	if !client.IsTimeout(err) || errors.Is(err, errBothSilent) {
+		return
+	}
+	if d := bed.sides[targetSide].failure(ctx, "set-up"); d != nil {
+		bed.enterHang(ctx, d)
+	}
+}
+
 // enterHang adds a hang of the target to the register. No driver sees a hang, and the commands may be those of a probe or a reduction, which
 // become no candidate. The reference is checked first, so it does not hang too.
 func (bed *testbed) enterHang(ctx context.Context, d *difference) {

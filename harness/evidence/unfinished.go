@@ -50,19 +50,13 @@ func flagToContinue(dir string) string {
 	return "--resume " + dir
 }
 
-// otherAttempts returns the unfinished directories next to some results that have the command of one of them, and may have its shard. An earlier
-// one counts only if it has a mark.
+// otherAttempts returns the unfinished directories next to some results that have the command of one of them, and may have its shard.
 func otherAttempts(results []Origin) (dirs []string) {
 	for _, o := range results {
 		entries, _ := os.ReadDir(filepath.Dir(o.Dir)) // an unreadable directory has no entries
-		began, command := splitName(filepath.Base(o.Dir))
 		for _, e := range entries {
 			dir := filepath.Join(filepath.Dir(o.Dir), e.Name())
-			at, its := splitName(strings.TrimPrefix(e.Name(), partialPrefix))
-			if its != command || !IsUnfinished(dir) {
-				continue
-			}
-			if at < began && !mark.Exists(dir) {
+			if commandOf(dir) != commandOf(o.Dir) || !IsUnfinished(dir) {
 				continue
 			}
 			if m, err := mark.Read(dir); err != nil || m.Shard == o.Shard {
@@ -73,11 +67,11 @@ func otherAttempts(results []Origin) (dirs []string) {
 	return dirs
 }
 
-// splitName returns the time and the command in a name such as 20261123T180405Z-run-2.
-func splitName(name string) (began, command string) {
-	began, rest, _ := strings.Cut(name, "-")
-	command, _, _ = strings.Cut(rest, "-")
-	return began, command
+// commandOf returns the command in the name of a directory, such as 20261123T180405Z-run-2.
+func commandOf(dir string) string {
+	_, rest, _ := strings.Cut(strings.TrimPrefix(filepath.Base(dir), partialPrefix), "-")
+	command, _, _ := strings.Cut(rest, "-")
+	return command
 }
 
 func (o Origin) isOfAnotherPipeline(results []Origin) bool {

@@ -32,16 +32,15 @@ var exceptions = []exception{
 		},
 	},
 	{
-		// A stop cancels the step that is under way, and nobody reads its answers. A crash shows all the same.
-		"stopped before it had read the answer",
+		// A stop cancels the step that is under way. Nobody reads its answers, and a server that is still busy crashing is ended first.
+		"stopped while the failure was on its way",
 		func(u *user, f *sighting) bool {
 			stop := f.step.stoppedAt
 			if stop.IsZero() && u.Engine.isRun() {
 				stop = f.step.deadline
 			}
-			isAnswer := f.Effect == faulty.Garbling || f.Effect == faulty.Contradicting
 			isRecent := !stop.IsZero() && stop.Sub(f.seenAt) < noteTime
-			return isAnswer && isRecent && f.wasRunningAtStop()
+			return f.Effect != faulty.Hanging && isRecent && f.wasRunningAtStop()
 		},
 	},
 	{
@@ -103,13 +102,15 @@ func (u *user) last() *step { return u.steps[len(u.steps)-1] }
 func (s *step) hasReported() bool { return s.code == exitFailed || s.code == exitInconclusive }
 
 // endsGreen reports whether the user is left to believe that all is well. A merge has the last word. Nights do not, because a bug fails only
-// the night that announces it: they are green if each has passed, or was stopped by a signal and has reported nothing.
+// the night that announces it: they are green if each has passed, or was stopped by a signal and has reported nothing. One that takes
+// too long is red, as a job is that CI cancels.
 func (u *user) endsGreen() bool {
 	if !u.Bugs {
 		return u.last().code == exitPassed
 	}
 	return !slices.ContainsFunc(u.steps, func(s *step) bool {
-		return !s.isEarlier && (s.hasReported() || s.code != exitPassed && s.stoppedBy == notStopped)
+		isRed := s.hasReported() || s.took > patience || s.code != exitPassed && s.stoppedBy == notStopped
+		return isRed && !s.isEarlier
 	})
 }
 

@@ -35,8 +35,8 @@ func (n *node) checkAtStop(ctx context.Context) func() {
 		if !n.run.Load().input.Probe || !isInRealTime || client.Ended(n) != nil {
 			return
 		}
-		if client.IsTimeout(client.Ping(ctx, n.Addr(), slowdown.Limit(ctx, client.Pulse))) {
-			_ = Health(ctx, n) // it records the hang
+		if client.Ping(ctx, n.Addr(), slowdown.Limit(ctx, client.Pulse)) != nil {
+			_ = Health(ctx, n) // it records a hang, and waits for a server that is crashing
 		}
 	}
 }
