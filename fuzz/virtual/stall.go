@@ -52,6 +52,8 @@ type slowTurn struct {
 	// took is the total time of the turn's slices. asleep is the time of the slices in which the process was neither running nor waiting for a
 	// processor or the disk.
 	took, asleep time.Duration
+	// starved is the time since the process has last used the processor.
+	starved time.Duration
 	// first and last are the processor time of the process at the end of the first slice and of the latest.
 	first, last time.Duration
 	// readClock is the process's processor time when it was last known to read the virtual clock, which stands still during a turn.
@@ -63,21 +65,24 @@ func (t *slowTurn) note(u usage) {
 	if t.took == 0 {
 		t.first, t.readClock = u.used, u.used
 	}
-	t.took, t.last = t.took+realSlice, u.used
+	if u.used > t.last {
+		t.starved = 0
+	}
+	t.took, t.starved, t.last = t.took+realSlice, t.starved+realSlice, u.used
 	if !u.heldUp {
 		t.asleep += realSlice
 	}
 }
 
 // ruling says whether the turn is given up as a stall, and whether the process is in a busy loop. The time that a process waits for a busy machine
-// does not count, up to busyFactor, so the load does not change the ruling.
+// does not count, so the load does not change the ruling. Only a process that gets no time at all is given up, after busyFactor times the limit.
 func (t *slowTurn) ruling() (stalls, loops bool) {
 	used := t.last - t.first
 	if t.took >= t.limit && used >= t.limit/2 {
 		waitsForClock := t.last-t.readClock < used/2
 		return true, !waitsForClock
 	}
-	return t.asleep >= t.limit || t.took >= busyFactor*t.limit, false
+	return t.asleep >= t.limit || t.starved >= busyFactor*t.limit, false
 }
 
 // usage is what a process takes from the machine.

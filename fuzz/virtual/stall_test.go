@@ -18,6 +18,7 @@ func TestLoadDoesNotChangeTheRulingOnATurn(t *testing.T) {
 	}{
 		"a loop":                          {realSlice, true, false, limit, true},
 		"a loop on a busy machine":        {realSlice / 10, true, false, 5*limit + realSlice, true},
+		"a loop on an overloaded machine": {realSlice / 50, true, false, 25*limit + realSlice, true},
 		"a wait for the clock":            {realSlice, true, true, limit, false},
 		"a wait that the library lacks":   {0, false, false, limit, false},
 		"a machine that gives it no time": {0, true, false, busyFactor * limit, false},
