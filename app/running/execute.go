@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/app/running/fuzzphase"
+	"github.com/slotdiff/slotdiff/app/running/locate"
 	"github.com/slotdiff/slotdiff/app/setup/reporting"
 	"github.com/slotdiff/slotdiff/app/setup/vocabulary"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -23,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/resources"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
@@ -42,6 +44,7 @@ type executed struct {
 	unruled []register.Entry
 	// crashSteps maps the cause of each new crash to the fewest steps that were found to reproduce it.
 	crashSteps map[string]string
+	hints      locate.Hints
 	untested   *evidence.Untested
 	// shortage is nil unless slotdiff itself has run out of a resource, such as open files or memory.
 	shortage *resources.Shortage
@@ -83,6 +86,7 @@ func execute(ctx context.Context, r *opened) *executed {
 	e.tests, errs[3] = r.Tests.Run(ctx, r.suite)
 	e.untested = r.search.WithHits(e.untested)
 	e.unruled = r.carrier.Unruled()
+	e.hints = r.locate(ctx, e, time.Since(began))
 
 	e.problems, e.unwritten = errors.Join(errs[:]...), log.finish(slices.Concat(e.stray.parts, e.fuzzers.Parts, e.tests))
 	for _, res := range e.accepting {
@@ -146,4 +150,25 @@ func (r *opened) reduceCrashes(ctx context.Context, cases gate.Outcome, took tim
 	ctx, cancel := context.WithTimeout(slowdown.With(ctx, s.Slowdown()), budget)
 	defer cancel()
 	return findCrashSteps(ctx, runner.Config{Oracle: s.Oracle, Target: s.Target, Probed: s.Probed}, cases.Results)
+}
+
+// locate finds out where to look for the faults behind the failed cases. Only the command run repeats cases for that. took is as for
+// [opened.reduceCrashes].
+func (r *opened) locate(ctx context.Context, e *executed, took time.Duration) locate.Hints {
+	if r.Servers.Control {
+		return locate.Hints{}
+	}
+	run := locate.Run{Suite: r.suite, Cases: r.Cases, Results: e.cases.Results, Armed: r.search.Armed(), Base: r.base}
+	if r.Command == commandRun {
+		run.Budget = locate.DefaultBudget
+	}
+	if r.MaxTime > 0 {
+		run.Budget = min(run.Budget, r.MaxTime-took)
+	}
+	defer report.Doing(e.out, func() string { return "finding where to look" })()
+	hints, err := locate.Find(ctx, run)
+	if err != nil && ctx.Err() == nil {
+		r.Output.Warn("some failures may lack their place in the changed code: " + safetext.Line(err.Error()))
+	}
+	return hints
 }

@@ -35,6 +35,8 @@ type opened struct {
 	Selection
 	suite  *gate.Suite
 	search *untested.Search
+	// base is the commit that the target's source is compared with. It may be nil.
+	base *linecov.Base
 	// carrier has the run's failures and entries. start is its directory before the servers are open, and dir after that.
 	carrier *register.Carrier
 	start   *evidence.Start
@@ -75,7 +77,7 @@ func open(ctx context.Context, o Options, s Selection) (_ context.Context, _ *op
 	if err != nil {
 		return nil, nil, err
 	}
-	ctx = r.suite.Context(ctx)
+	ctx, r.base = r.suite.Context(ctx), cmp.Or(r.search.Base(), base)
 	if err := r.search.Check(ctx, r.suite.Target); err != nil {
 		return nil, nil, err
 	}

@@ -60,6 +60,7 @@ func (r *opened) summarize(e *executed, sum *evidence.Summary) error {
 	for i := range sum.Causes {
 		sum.Causes[i].Steps = e.crashSteps[sum.Causes[i].Cause]
 	}
+	e.hints.Fill(sum)
 	sum.Untested, sum.Offer = e.untested, r.suite.Baseline.Offered(sum.With(e.accepting))
 	return errors.Join(r.suite.Summarize(sum, e.cases, r.isFullRun(e)), r.search.Demand(e.untested, e.cases))
 }

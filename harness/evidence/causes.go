@@ -107,6 +107,11 @@ func (s Suspicion) merge(a, b CauseEntry) CauseEntry {
 		first = b
 	}
 	first.Count, first.Steps = a.Count+b.Count, cmp.Or(first.Steps, a.Steps, b.Steps)
+	for _, other := range []CauseEntry{a, b} {
+		if first.Where == nil {
+			first.Where = other.Where
+		}
+	}
 	return first
 }
 

@@ -138,6 +138,8 @@ type CauseEntry struct {
 	ReplayCmd string `json:"replay_cmd"`
 	// Steps has the steps of a reduced case that crashes only the target. It is empty for any other cause, and if none was found.
 	Steps string `json:"steps,omitempty"`
+	// Where has up to three functions to look at, the best first. It is empty if none stands out.
+	Where []Location `json:"where,omitempty"`
 }
 
 // severity ranks verdicts in the order in which package verdict declares them.

@@ -3,6 +3,8 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"math"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -95,32 +97,59 @@ func coverageMarkdown(s *evidence.Summary) string {
 	return b.String()
 }
 
-// maxBugLines is how many lines of a bug's steps or stack the terminal shows. The bug's own report has more.
+// maxBugLines is how many lines of a bug's stack the terminal shows, and at least how many of its steps. The bug's own report has more.
 const maxBugLines = 8
 
 // firstLines formats the beginning of a part of a bug report, such as its stack, which may be empty.
-func firstLines(label, text string) string {
+func firstLines(label, text string, limit int) string {
 	if text = strings.TrimSpace(text); text == "" {
 		return ""
 	}
-	return labeledLines(label, firstItems(strings.Split(text, "\n"), maxBugLines, func(line string) string { return safetext.Ellipsis(line, longLine) }))
+	return labeledLines(label, firstItems(strings.Split(text, "\n"), limit, func(line string) string { return safetext.Ellipsis(line, longLine) }))
 }
 
-// fuzzed formats the body of a fuzzer's finding: its trigger, its stack and its reduced steps. [finding.stepped] does the same for a case.
+// allLines formats a part of a bug report in which any line may be the one that matters, such as the fields of a packet.
+func allLines(label, text string) string { return firstLines(label, text, math.MaxInt) }
+
+// lastSteps returns the end of a bug's steps, because their beginning is only the set-up. It cuts no step in two, and keeps the last packet.
+func lastSteps(text string) string {
+	lines := strings.Split(strings.TrimSpace(text), "\n")
+	start := max(0, len(lines)-maxBugLines)
+	for i, line := range slices.Backward(lines) {
+		if sendsPacket.MatchString(line) {
+			start = min(start, i)
+			break
+		}
+	}
+	for start > 0 && strings.HasPrefix(lines[start], " ") {
+		start--
+	}
+	if start > 1 {
+		lines = slices.Replace(lines, 0, start, fmt.Sprintf("(%d earlier lines are in report.html)", start))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// fuzzed formats the body of a fuzzer's finding: its trigger, its stack, its last steps and what is wrong with the answer. [finding.stepped] does the same for a case.
 func (f *finding) fuzzed() string {
 	c, text := f.first, ""
 	if p := c.Bug; p != nil {
-		text += firstLines("after", p.Trigger)
+		text += allLines("after", p.Trigger)
 	}
 	if len(c.Causes) > 0 {
 		text += labeled("cause", safetext.Ellipsis(safetext.EscapeAll(c.Causes[0]), maxCode))
 	}
 	if p := c.Bug; p != nil {
-		text += firstLines("stack", p.Stack)
+		text += firstLines("stack", p.Stack, maxBugLines)
 		if p.Unreduced {
 			text += labeled("steps", p.ReductionNote())
 		} else {
-			text += firstLines("steps", p.Steps)
+			text += allLines("steps", lastSteps(p.Steps))
+		}
+		if p.Diff != "" {
+			text += allLines("diff", p.Diff)
+		} else if f.isDifference() {
+			text += allLines("want", p.Expected) + allLines("got", p.Actual)
 		}
 		text += optional("bug", safetext.EscapeAll(p.Row))
 	}

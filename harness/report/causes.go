@@ -88,7 +88,7 @@ func findings(s *evidence.Summary) []finding {
 	if !s.BetweenReleases() {
 		leadWithWorst(out)
 	}
-	return tellApart(out)
+	return tellApart(groupBySuspect(out))
 }
 
 // standsAlone reports whether a case that did not pass, and that no other finding shows, is listed as a finding by itself.

@@ -30,7 +30,7 @@ func (f *finding) full() string {
 	if f.ofCampaign {
 		name, body = safetext.Ellipsis(safetext.EscapeAll(f.title), maxCode), f.fuzzed
 	}
-	text := style[f.class].Render(f.label()) + " " + bold.Render(name) + "\n" + optional("means", f.meaning()) + body()
+	text := style[f.class].Render(f.label()) + " " + bold.Render(name) + "\n" + labeledLines("look in", f.lookIn()) + optional("means", f.meaning()) + body()
 	if c.ReplayCmd == "" {
 		return text
 	}
@@ -42,7 +42,7 @@ func (f *finding) stepped() string {
 	c, text := f.first, labeled("at", f.place())
 	phase, step := f.step()
 	if step != nil {
-		text += optional("phase", phase.Title) + firstLines("after", packetBefore(c, step))
+		text += optional("phase", phase.Title) + allLines("after", packetBefore(c, step))
 		text += labeledLines("step", strings.Split(step.Text, "\n"))
 		if failedAfterItsAnswer(step) {
 			text += labeled("when", "after the right answer to this command, perhaps in a query with which slotdiff checks the invariants")

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -74,15 +75,24 @@ func (f *finding) level() string {
 	}
 }
 
-// annotation returns the workflow command of a finding. The replay line comes first, because the end may be cut off.
+// annotation returns the workflow command of a finding. Its locations and the replay line come first, because the end may be cut off. It is
+// attached to the changed line that is its best location, or else to its step.
 func (f *finding) annotation(repoFile func(string) string) string {
 	phase, step := f.step()
 	line := 0
 	if step != nil {
 		line = step.Line
 	}
-	props := append(fileOf(f.first, line, repoFile), "title="+property(safetext.Ellipsis(f.headline(), maxHeadline)))
+	props := fileOf(f.first, line, repoFile)
+	if f.suspect().File != "" {
+		best := f.where()[0]
+		props = []string{"file=" + property(best.File), fmt.Sprintf("line=%d", best.Line)}
+	}
+	props = append(props, "title="+property(safetext.Ellipsis(f.headline(), maxHeadline)))
 	lines := []string{f.first.ReplayCmd, f.title, "first in " + f.at()}
+	if look := f.lookInLine(); look != "" {
+		lines = slices.Insert(lines, 0, look)
+	}
 	if a := f.alike(); a != "" {
 		lines = append(lines, "the same in "+a)
 	}

@@ -46,6 +46,9 @@ func (m *markdown) list(all []finding, open int) {
 func (m *markdown) entry(number string, f *finding, open bool) {
 	indent := strings.Repeat(" ", len(number))
 	fmt.Fprintf(m, "\n%s%s, in %s\n", number, f.heading(), f.extent())
+	if where := f.lookIn(); where != nil {
+		fmt.Fprintf(m, "\n%sLook in %s.\n", indent, strings.Join(firstItems(where, len(where), code), ", "))
+	}
 	if pages := f.pages(); pages != nil {
 		m.bugs(indent, pages, open)
 		return

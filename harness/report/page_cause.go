@@ -19,7 +19,8 @@ type causeView struct {
 	Mark   string // "crash", "hang" and other kinds that cannot be accepted
 	Title  string
 	Apart  string // where it first shows, if another cause has the same title
-	Where  string // the location of a crash, from the server's report
+	Frame  string // the place of a crash, from the server's report
+	LookIn string
 	Short  short  // the first difference of the first case, if any
 	Key    string // its key in a baseline; empty if it cannot be accepted
 	First  *caseView
@@ -64,7 +65,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 			// The name of a crash gives its location, such as "assertion cluster.c nodes != NULL". If the server left no report, the name only
 			// repeats the title.
 			if first, _, _ := strings.Cut(c.Name(), " "); strings.HasSuffix(e.Kind, "-crash") && !strings.Contains(c.Title, first+" ") {
-				c.Where = c.Name()
+				c.Frame = c.Name()
 			}
 		}
 		byKey[key] = c
@@ -88,7 +89,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 			e.Title = e.Cause + ": " + e.Title
 		}
 		v := add(e.Cause, e)
-		v.namesData = f.hits[0].Data != ""
+		v.namesData, v.LookIn = f.hits[0].Data != "", f.lookInLine()
 		if v.Apart = safetext.EscapeAll(f.apart); v.Mark == "" {
 			v.Key = e.Cause
 		}

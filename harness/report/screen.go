@@ -60,6 +60,9 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 		rows = min(maxLines, max(minLines, cmp.Or(opts.Height, 100)-otherLines))
 	}
 	shown := list[:min(rows, len(list))]
+	for opts.Live && len(shown) > minLines && len(shown)+countHeadings(shown) > rows {
+		shown = shown[:len(shown)-1]
+	}
 	places := 0
 	for i := range shown {
 		if width >= placeWidth && s.Campaign == nil {
@@ -82,6 +85,9 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 	b.WriteString("\n" + row("", "severity", unit, "cause", "first in"))
 	for i := range shown {
 		f := &shown[i]
+		if heading := headingOf(shown, i); heading != "" {
+			b.WriteString(bold.Render(heading) + "\n")
+		}
 		what := f.titled(f.withoutCommonStart(f.summary()))
 		if f.isDocumented() {
 			what = "documented: " + what
@@ -101,8 +107,35 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 		if !opts.Live || cmp.Or(opts.Height, 100)-otherLines-len(shown) >= exampleLines {
 			b.WriteString(shown[0].example(width))
 		}
+		if look := shown[0].lookInLine(); look != "" && headingOf(shown, 0) == "" {
+			b.WriteString(ansi.Truncate("for the first, "+look, width, "…") + "\n")
+		}
 		fmt.Fprintf(b, "replay the first: %s\n", shown[0].first.ReplayCmd)
 	}
+}
+
+// headingOf returns the line above a row of the table that begins the findings of another suspect, or "".
+func headingOf(rows []finding, i int) string {
+	var above evidence.Location
+	if i > 0 {
+		above = rows[i-1].suspect()
+	}
+	switch suspect := rows[i].suspect(); {
+	case suspect == above:
+		return ""
+	case suspect.File == "":
+		return "no changed function stands out"
+	}
+	return rows[i].lookInLine()
+}
+
+func countHeadings(rows []finding) (n int) {
+	for i := range rows {
+		if headingOf(rows, i) != "" {
+			n++
+		}
+	}
+	return n
 }
 
 // shareACase reports whether one case shows several of the findings.

@@ -82,6 +82,12 @@ func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 	return attempt{Config: cfg}.run(ctx, c)
 }
 
+// RunUntil is like [Run], but stops after the step on a line, and leaves out the checks at the end.
+func RunUntil(ctx context.Context, c *scenario.Case, cfg Config, line int) *verdict.Result {
+	cfg.SkipEnd = true
+	return attempt{Config: cfg, until: line}.run(ctx, c)
+}
+
 func (cfg attempt) run(ctx context.Context, c *scenario.Case) *verdict.Result {
 	if (c.Header.TargetOnly || c.Header.OwnAnswers) && cfg.Target != nil || cfg.byRecording(c) {
 		cfg.Oracle, cfg.Reused = nil, nil

@@ -35,18 +35,13 @@ func (s *Set) Cause(ctx context.Context, failure string, shows func(context.Cont
 	return true
 }
 
-// showsWithAll calls shows with a fresh copy of every breakpoint, including those that earlier servers have hit and so removed. It does so even if
-// the set is off.
+// showsWithAll calls shows with a fresh copy of every breakpoint, even if the set is off.
 func (s *Set) showsWithAll(ctx context.Context, shows func(context.Context) bool) bool {
-	all := make([]int, len(s.lines))
-	for i := range all {
-		all[i] = i
-	}
-	ctx, watch, err := s.Watch(ctx, all)
+	ctx, watch, err := s.Watch(ctx)
 	if err != nil {
 		return false // the failure then counts as the target's
 	}
-	s.trials.Store(watch.file.Name(), true)
+	s.trials.Store(watch.table, true)
 	defer func() { _, _ = watch.End() }() // the hits do not matter
 	return shows(ctx)
 }

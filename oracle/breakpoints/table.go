@@ -18,14 +18,13 @@ import (
 // head is the header of a breakpoint file, and breakpoint is one of its records. Both have the layout that preload/breakpoint.c reads.
 type (
 	head struct {
-		Breakpoints, Headers, Armed, Step uint32
-		Header                            [32]elf.Prog64
+		Breakpoints, Headers, Armed, _ uint32
+		Header                         [32]elf.Prog64
 	}
 	breakpoint struct {
 		Address       uint64
 		Original, Hit uint8
-		_             [2]uint8
-		Step          uint32
+		_             [6]uint8
 	}
 )
 
@@ -72,19 +71,17 @@ func (s *Set) Arm(program string, lines []Line) error {
 			}
 		}
 	}
-	if err := os.WriteFile(s.table(0)+".new", s.encode(slices.Collect(maps.Keys(s.original))), 0o600); err != nil {
+	if err := os.WriteFile(s.table(0)+".new", s.encode(), 0o600); err != nil {
 		return err
 	}
 	return os.Rename(s.table(0)+".new", s.table(0))
 }
 
-// encode returns the contents of a breakpoint file for these addresses, with no hits yet.
-func (s *Set) encode(addresses []uint64) []byte {
+// encode returns the contents of a breakpoint file with no hits yet.
+func (s *Set) encode() []byte {
 	var list []breakpoint
-	for _, address := range slices.Compact(slices.Sorted(slices.Values(addresses))) {
-		if original, isCode := s.original[address]; isCode {
-			list = append(list, breakpoint{Address: address, Original: original})
-		}
+	for _, address := range slices.Sorted(maps.Keys(s.original)) {
+		list = append(list, breakpoint{Address: address, Original: s.original[address]})
 	}
 	h := s.head
 	h.Breakpoints = uint32(len(list))
@@ -106,21 +103,18 @@ func byteAt(f *elf.File, address uint64) (_ byte, isCode bool) {
 
 // Hits returns the addresses that have been executed, and how many servers have had the breakpoints.
 func (s *Set) Hits() (hit map[uint64]bool, servers int, _ error) {
-	steps, servers, err := readTable(s.table(0))
+	hit, servers, err := readTable(s.table(0))
 	if err != nil {
 		return nil, 0, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	hit = maps.Clone(s.watched)
-	for address := range steps {
-		hit[address] = true
-	}
+	maps.Copy(hit, s.watched)
 	return hit, servers + s.watchedServers, nil
 }
 
-// readTable reads a breakpoint file. It returns the step at which each address was first hit, and how many servers have loaded the file.
-func readTable(path string) (steps map[uint64]int, servers int, _ error) {
+// readTable reads a breakpoint file. It returns the addresses that were hit, and how many servers have loaded the file.
+func readTable(path string) (hit map[uint64]bool, servers int, _ error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return nil, 0, err
@@ -132,11 +126,11 @@ func readTable(path string) (steps map[uint64]int, servers int, _ error) {
 	}
 	list := make([]breakpoint, (len(data)-size)/binary.Size(breakpoint{}))
 	_, _ = binary.Decode(data[size:], binary.LittleEndian, list) // list is sized to fit the data
-	steps = map[uint64]int{}
+	hit = map[uint64]bool{}
 	for _, p := range list {
 		if p.Hit != 0 {
-			steps[p.Address] = int(p.Step)
+			hit[p.Address] = true
 		}
 	}
-	return steps, int(h.Armed), nil
+	return hit, int(h.Armed), nil
 }

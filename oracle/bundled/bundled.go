@@ -110,16 +110,23 @@ func (d *Driver) closeBuilt() error {
 }
 
 // build compiles cmd/slotnode in the module of the working directory and returns its path.
-// Each run executes its own hard link, which a later build does not affect.
 func (d *Driver) build(ctx context.Context, withCoverage bool) (exe string, err error) {
 	if d.built, _, err = rundir.OpenOnDisk(); err != nil {
 		return "", err
 	}
-	kept, err := compile(ctx, "slotnode", withCoverage)
+	if withCoverage {
+		return buildInto(ctx, d.built.Path(), []string{module + "/..."})
+	}
+	return buildInto(ctx, d.built.Path(), nil)
+}
+
+// buildInto returns the path of a hard link to the node in dir, which a later build does not affect. counted is as for [compile].
+func buildInto(ctx context.Context, dir string, counted []string) (string, error) {
+	kept, err := compile(ctx, "slotnode", counted...)
 	if err != nil {
 		return "", err
 	}
-	exe = filepath.Join(d.built.Path(), "slotnode")
+	exe := filepath.Join(dir, "slotnode")
 	if os.Link(kept, exe) != nil {
 		exe = kept // on another file system; a later build replaces the file but not a running process
 	}

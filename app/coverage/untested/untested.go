@@ -201,3 +201,11 @@ func (u *Search) Demand(found *evidence.Untested, out gate.Outcome) error {
 	}
 	return fmt.Errorf("%w with %s; add a case that uses each", ErrUnreached, safetext.Line(strings.Join(names, ", ")))
 }
+
+// Armed returns the changed lines that new servers get breakpoints on, or nil if there are none.
+func (u *Search) Armed() *linecov.Armed {
+	if u.lines.armed == nil || u.lines.whyNot != nil || u.lines.set.Harm() != nil {
+		return nil
+	}
+	return u.lines.armed
+}

@@ -22,6 +22,8 @@ type Armed struct {
 	// changes lists every changed line as not yet run. [Armed.Coverage] removes the lines that have run.
 	changes   evidence.Changes
 	addresses map[place][]uint64
+	// Places has the lines with breakpoints, in the order in which the set knows them.
+	Places []Place
 }
 
 // place is a line of a file, whose path is relative to the top of the repository.
@@ -45,17 +47,28 @@ func (b *Base) Arm(ctx context.Context, set *breakpoints.Set) (*Armed, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Armed{set, c.Changes, map[place][]uint64{}}
+	p := &Armed{set, c.Changes, map[place][]uint64{}, c.places}
 	var lines []breakpoints.Line
-	for _, gap := range c.Gaps {
-		f := table.Profile[filepath.Join(b.Root, gap.File)]
-		for _, n := range gap.Lines {
-			own := table.addresses[f.Lines[n]]
-			p.addresses[place{gap.File, n}] = own
-			lines = append(lines, breakpoints.Line{Addresses: own})
-		}
+	for _, at := range c.places {
+		own := table.addresses[c.files[at.File].Lines[at.Line]]
+		p.addresses[place{at.File, at.Line}] = own
+		lines = append(lines, breakpoints.Line{Addresses: own})
 	}
 	return p, set.Arm(program, lines)
+}
+
+// Measure calls work, and returns the places that the servers have run which work has started in its context.
+func (p *Armed) Measure(ctx context.Context, work func(context.Context)) (ran []Place, _ error) {
+	ctx, watch, err := p.set.Watch(ctx)
+	if err != nil {
+		return nil, err
+	}
+	work(ctx)
+	lines, err := watch.End()
+	for _, i := range lines {
+		ran = append(ran, p.Places[i])
+	}
+	return ran, err
 }
 
 // ownProgram finds the server among programs, which may include wrappers. It returns the program that has the most source files in the work tree, and
@@ -95,10 +108,10 @@ func (t *lineTable) keep(root string, sources []string) {
 	slices.Sort(sources)
 	kept := Profile{}
 	for path, f := range t.Profile {
-		name, below := relative(root, path)
+		name, below := Relative(root, path)
 		for rest := filepath.ToSlash(path); !below && rest != "" && !strings.HasPrefix(path, systemHeaders); {
 			if _, listed := slices.BinarySearch(sources, rest); listed {
-				name, below = relative(root, filepath.Join(root, rest))
+				name, below = Relative(root, filepath.Join(root, rest))
 			}
 			_, rest, _ = strings.Cut(rest, "/")
 		}

@@ -3,7 +3,7 @@
 package linecov
 
 import (
-	"maps"
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -126,17 +126,17 @@ func TestBreakpoints(t *testing.T) {
 		run(set.Inert().Env(t.Context(), os.Environ()), "./program word") // the reference's lines do not count
 		expect(negative, evidence.Gap{File: "main.c", Function: "main", Lines: []int{30}})
 
-		// helper has the lines 0 and 1, work 2, and main 3 and 4.
-		ctx, watch, err := set.Watch(t.Context(), []int{0, 1, 2, 3, 4})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i, line := range []string{"./program", "./program word"} {
-			watch.At(i + 1)
-			run(set.Env(ctx, os.Environ()), line)
-		}
-		if ran, err := watch.End(); err != nil || !maps.Equal(ran, map[int]int{0: 1, 2: 1, 3: 1, 4: 2}) {
-			t.Errorf("%s: the steps of the lines are %v, %v", flags, ran, err)
+		// Line 33 is the statement after the deleted code. Each measurement begins anew, although an earlier one has hit the same lines.
+		always := []Place{{"lib/helper.c", 3, "helper"}, {"main.c", 12, "work"}, {"main.c", 25, "main"}}
+		word, besideDeleted := Place{"main.c", 30, "main"}, Place{"main.c", 33, "main"}
+		for line, want := range map[string][]Place{
+			"./program":      slices.Concat(always, []Place{besideDeleted}),
+			"./program word": slices.Concat(always, []Place{word, besideDeleted}),
+		} {
+			ran, err := armed.Measure(t.Context(), func(ctx context.Context) { run(set.Env(ctx, os.Environ()), line) })
+			if err != nil || !slices.Equal(ran, want) {
+				t.Errorf("%s: %s has run %v, %v; want %v", flags, line, ran, err, want)
+			}
 		}
 		expect(negative)
 	}

@@ -53,6 +53,53 @@ type comparison struct {
 	files map[string]*File // by their paths below root
 	kinds map[string]bool  // the extensions of source files
 	built time.Time
+	// places has the changed lines, and a line beside each piece of deleted code.
+	places []Place
+}
+
+// Place is a line in a function. File is its path from the top of the repository.
+type Place struct {
+	File     string
+	Line     int
+	Function string
+}
+
+// Places returns the lines of p that stand for the changes since the commit, whether they have run or not.
+func (b *Base) Places(ctx context.Context, p Profile) ([]Place, error) {
+	c, err := b.compare(ctx, p, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	return c.places, nil
+}
+
+// Ran returns those of some places that have run according to p.
+func (b *Base) Ran(p Profile, places []Place) []Place {
+	files := b.filesOf(p)
+	return slices.DeleteFunc(slices.Clone(places), func(at Place) bool {
+		f := files[at.File]
+		return f == nil || f.Lines[at.Line] == nil || f.Lines[at.Line].Count == 0
+	})
+}
+
+// filesOf returns the files of p that are in the work tree, by their paths from its top.
+func (b *Base) filesOf(p Profile) map[string]*File {
+	files := map[string]*File{}
+	for file, f := range p {
+		if name, below := Relative(b.Root, file); below {
+			files[name] = f
+		}
+	}
+	return files
+}
+
+// ChangedFiles returns the paths of the files that differ from the commit, from the top of the repository.
+func (b *Base) ChangedFiles(ctx context.Context) (names []string, _ error) {
+	changes, err := b.changedFiles(ctx)
+	for _, ch := range changes {
+		names = append(names, ch.name)
+	}
+	return names, err
 }
 
 // Changes compares the work tree with the commit, and says which of the changed lines did not run. built is when the server was built.
@@ -65,11 +112,9 @@ func (b *Base) Changes(ctx context.Context, p Profile, built time.Time) (*eviden
 }
 
 func (b *Base) compare(ctx context.Context, p Profile, built time.Time) (*comparison, error) {
-	c := &comparison{Changes: evidence.Changes{Since: b.Commit}, root: b.Root, files: map[string]*File{}, kinds: map[string]bool{".h": true}, built: built}
-	for file, f := range p {
-		if name, below := relative(b.Root, file); below {
-			c.files[name], c.kinds[path.Ext(name)] = f, true
-		}
+	c := &comparison{Changes: evidence.Changes{Since: b.Commit}, root: b.Root, files: b.filesOf(p), kinds: map[string]bool{".h": true}, built: built}
+	for name := range c.files {
+		c.kinds[path.Ext(name)] = true
 	}
 	if len(c.files) == 0 {
 		return nil, fmt.Errorf("none of the server's %d source files is in %s; run slotdiff where the server was built", len(p), b.Root)
@@ -122,6 +167,9 @@ func (c *comparison) add(ctx context.Context, b *Base, dir string, changes []cha
 
 func (c *comparison) addEdits(name string, f *File, e edits) {
 	addLines(&c.Changes, name, f, e.counted)
+	for _, n := range ascending(slices.Concat(e.counted, e.besideDeleted)) {
+		c.places = append(c.places, Place{name, n, f.Lines[n].Function})
+	}
 	if e.uncounted != nil {
 		c.Uncounted = append(c.Uncounted, evidence.Gap{File: name, Lines: e.uncounted})
 	}

@@ -62,9 +62,7 @@ func (p Profile) addGo(name string, blocks []cover.ProfileBlock) error {
 	for _, decl := range tree.Decls {
 		function := ""
 		if fn, ok := decl.(*ast.FuncDecl); ok {
-			if function = fn.Name.Name; fn.Recv != nil {
-				function = strings.TrimPrefix(types.ExprString(fn.Recv.List[0].Type), "*") + "." + function
-			}
+			function = GoName(fn)
 		}
 		for node := range ast.Preorder(decl) {
 			switch node.(type) {
@@ -84,6 +82,14 @@ func (p Profile) addGo(name string, blocks []cover.ProfileBlock) error {
 		}
 	}
 	return nil
+}
+
+// GoName returns the name of a function, or of a method with its type: "Engine.invoke".
+func GoName(fn *ast.FuncDecl) string {
+	if fn.Recv == nil {
+		return fn.Name.Name
+	}
+	return strings.TrimPrefix(types.ExprString(fn.Recv.List[0].Type), "*") + "." + fn.Name.Name
 }
 
 func contains(b cover.ProfileBlock, at token.Position) bool {

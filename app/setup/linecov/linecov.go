@@ -116,7 +116,7 @@ func (p Profile) Lcov(root string) []byte {
 	var b bytes.Buffer
 	for _, path := range slices.Sorted(maps.Keys(p)) {
 		f := p[path]
-		name, _ := relative(root, path)
+		name, _ := Relative(root, path)
 		fmt.Fprintf(&b, "SF:%s\n", name)
 		for _, name := range slices.Sorted(maps.Keys(f.Functions)) {
 			fmt.Fprintf(&b, "FN:%d,%s\nFNDA:%d,%[2]s\n", f.Functions[name].Line, name, f.Functions[name].Calls)
@@ -135,8 +135,8 @@ func (p Profile) Lcov(root string) []byte {
 	return b.Bytes()
 }
 
-// relative returns a path relative to root if it is below root, and otherwise unchanged.
-func relative(root, path string) (name string, below bool) {
+// Relative returns a path relative to root if it is below root, and otherwise unchanged.
+func Relative(root, path string) (name string, below bool) {
 	if resolved, err := filepath.EvalSymlinks(path); err == nil {
 		path = resolved
 	}

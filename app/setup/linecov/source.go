@@ -30,6 +30,8 @@ type edits struct {
 	// deleted has the first line of each hunk that removes more code than it adds. No counter can show whether an input would have reached the removed
 	// code.
 	deleted []int
+	// besideDeleted has, for each of those hunks, a line that runs about when the removed code would have.
+	besideDeleted []int
 }
 
 // changedLines returns the edits in a diff of this file. The diff must have no context lines (--unified=0).
@@ -52,6 +54,7 @@ func (s source) changedLines(diff string) (e edits) {
 		}
 		if removedCode(m[3]) > len(found) {
 			e.deleted = append(e.deleted, first)
+			e.besideDeleted = append(e.besideDeleted, s.beside(first, indent(m[3][1:])))
 		}
 		if found != nil && slices.Max(found) == 0 {
 			e.uncounted = append(e.uncounted, first)
@@ -101,6 +104,16 @@ func (s source) inPlaceOf(at, depth int) int {
 			return n
 		}
 		depth = own
+	}
+	return 0
+}
+
+// beside is like [source.inPlaceOf], but settles for a line of an outer block, as it must if a whole block is gone.
+func (s source) beside(at, depth int) int {
+	for ; depth > 0; depth-- {
+		if n := s.inPlaceOf(at, depth); n != 0 {
+			return n
+		}
 	}
 	return 0
 }

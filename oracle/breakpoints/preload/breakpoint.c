@@ -29,12 +29,11 @@ enum { BREAKPOINT = 0xcc, PAGE = 4096, MAX_HEADERS = 32, TRIAL_SECONDS = 5 };
 // table.go writes this layout. All processes share the file, so a hit outlasts a crash, and a later server is spared that breakpoint.
 struct breakpoint {
     uint64_t address; // in the program's file, ascending
-    uint8_t original, hit; // padded to 4 bytes
-    uint32_t step; // the table's step at the first hit
+    uint8_t original, hit; // padded to 8 bytes
 };
 
 static struct table {
-    uint32_t breakpoint_count, header_count, armed, step;
+    uint32_t breakpoint_count, header_count, armed, has_passed_trial;
     Elf64_Phdr headers[MAX_HEADERS]; // identify the program
     struct breakpoint breakpoints[];
 } *table; // is null unless this process has breakpoints
@@ -68,8 +67,6 @@ static void on_trap(int number, siginfo_t *info, void *context) {
     greg_t *next = &((ucontext_t *)context)->uc_mcontext.gregs[REG_RIP];
     struct breakpoint *breakpoint = info->si_code == SI_KERNEL ? breakpoint_at((uintptr_t)*next - 1 - bias) : NULL;
     if (breakpoint) {
-        if (!breakpoint->hit)
-            breakpoint->step = table->step;
         breakpoint->hit = 1;
         *(volatile uint8_t *)--*next = breakpoint->original;
     } else if (servers_action.sa_handler == SIG_DFL) {
@@ -166,10 +163,10 @@ static void end_trial(int number) {
     kernel(SYS_exit_group, 0, 0, 0, 0, 0);
 }
 
-// pass_trial has the trial's breakpoint, and ends the trial with a step if that has been hit.
+// pass_trial has the trial's breakpoint, and ends the trial, which has passed if that has been hit.
 static void pass_trial(void) {
     if (table && table->breakpoints[0].hit)
-        table->step = 1;
+        table->has_passed_trial = 1;
     end_trial(0);
 }
 
@@ -201,7 +198,7 @@ static bool breakpoint_works(void) {
     if (child > 0)
         kernel(SYS_wait4, child, 0, 0, 0, 0);
     real_sigaction(SIGCHLD, &usual, NULL);
-    bool works = trial->step != 0;
+    bool works = trial->has_passed_trial != 0;
     kernel(SYS_munmap, mapped, PAGE, 0, 0, 0);
     return works;
 }
