@@ -158,7 +158,7 @@ func (r *opened) locate(ctx context.Context, e *executed, took time.Duration) lo
 	if r.Servers.Control {
 		return locate.Hints{}
 	}
-	run := locate.Run{Suite: r.suite, Cases: r.Cases, Results: e.cases.Results, Armed: r.search.Armed(), Base: r.base}
+	run := locate.Run{Suite: r.suite, Cases: r.Cases, Results: e.cases.Results, Findings: e.fuzzers.Parts, Armed: r.search.Armed(), Base: r.base}
 	if r.Command == commandRun {
 		run.Budget = locate.DefaultBudget
 	}

@@ -43,7 +43,11 @@ func (f *finding) stepped() string {
 	phase, step := f.step()
 	if step != nil {
 		text += optional("phase", phase.Title) + allLines("after", packetBefore(c, step))
-		text += labeledLines("step", strings.Split(step.Text, "\n"))
+		if p := c.Bug; p != nil && p.Steps != "" && !p.Unreduced {
+			text += allLines("steps", lastSteps(p.Steps))
+		} else {
+			text += labeledLines("step", strings.Split(step.Text, "\n"))
+		}
 		if failedAfterItsAnswer(step) {
 			text += labeled("when", "after the right answer to this command, perhaps in a query with which slotdiff checks the invariants")
 		}
@@ -53,7 +57,9 @@ func (f *finding) stepped() string {
 		text += labeled("follows", safetext.EscapeAll(f.title))
 	}
 	text += optional("effect", f.effect()) + optional("why", safetext.EscapeAll(f.why())) + optional("reason", c.Reason)
-	if step != nil {
+	if c.Bug != nil && c.Bug.Diff != "" {
+		text += allLines("diff", c.Bug.Diff)
+	} else if step != nil {
 		text += difference(c, step) + optional("legend", cellLegend(step)) + opinions(step)
 	}
 	if len(f.hits) > 0 {

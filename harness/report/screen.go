@@ -124,7 +124,7 @@ func headingOf(rows []finding, i int) string {
 	case suspect == above:
 		return ""
 	case suspect.File == "":
-		return "no changed function stands out"
+		return "without a changed function to look in"
 	}
 	return rows[i].lookInLine()
 }

@@ -68,6 +68,9 @@ func (f *finding) length() (steps int) {
 	if f.isCell() {
 		return 0
 	}
+	if bug := f.first.Bug; bug != nil { // a fuzzer's finding is stored as one step
+		return strings.Count(bug.Steps, "\n")
+	}
 	for _, p := range f.first.Phases {
 		for _, b := range p.Passed {
 			if f.line == 0 || b.Line < f.line {

@@ -34,7 +34,7 @@ func TestFindingsOfOneChangedFunctionStandTogether(t *testing.T) {
 		words := strings.Fields(ansi.Strip(line))
 		got = append(got, words[len(words)-1])
 	}
-	if want := strings.Fields("f short long out source-long h other out source-short first:"); !slices.Equal(got, want) {
+	if want := strings.Fields("f short long in source-long h other in source-short first:"); !slices.Equal(got, want) {
 		t.Errorf("the lines end with %q, want %q:\n%s", got, want, &b)
 	}
 }

@@ -8,7 +8,7 @@
 // The functions of those lines are then ranked (rank.go). Without one, a location is the function of Redis that the case is about, and its
 // counterpart in the bundled node (source.go).
 //
-// Limits: a change without code, such as a constant's value, is not located, and neither is a fuzzer's finding. A target in another
+// Limits: a change without code, such as a constant's value, is not located, and neither is a trace of the swarm. A target in another
 // language than C, C++ or Rust has only the locations of its cases' sources.
 package locate
 
@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/app/setup/linecov"
+	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -38,6 +39,8 @@ type Run struct {
 	Suite   *gate.Suite
 	Cases   []*scenario.Case
 	Results []*verdict.Result
+	// Findings has what the fuzzers have added to the run.
+	Findings []swarm.Part
 	// Armed has the breakpoints on the target's changed lines. Base is the commit that the user has named. Both may be nil.
 	Armed *linecov.Armed
 	Base  *linecov.Base

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/slotdiff/slotdiff/app/setup/linecov"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -29,6 +30,8 @@ type failure struct {
 	group  string
 	c      *scenario.Case
 	result *verdict.Result
+	// isFinding is set if c is a fuzzer's reproducer. Its last step fails, and the lines in result are not its own.
+	isFinding bool
 	// about has the functions that the case is about, as [mirrors.locations] gives them.
 	about []evidence.Location
 }
@@ -36,15 +39,23 @@ type failure struct {
 // failuresOf returns the failures that count against the target: the most severe first, and among those the quickest to repeat.
 func failuresOf(r Run) (out []*failure) {
 	cases := byName(r.Cases)
-	for _, res := range r.Results {
+	add := func(res *verdict.Result, c *scenario.Case, isFinding bool) {
+		if c == nil || res.Verdict != verdict.Fail {
+			return
+		}
 		for _, v := range res.Causes {
-			isExcused := v.Known != "" || v.Outcome != ""
-			if isExcused || res.Verdict != verdict.Fail || causekey.OfOracle(v.Kind) {
-				continue
+			if v.Known == "" && v.Outcome == "" && !causekey.OfOracle(v.Kind) {
+				out = append(out, &failure{Cause: v, group: causekey.EntryID(v.Key, false), c: c, result: res, isFinding: isFinding})
 			}
-			if c := cases[res.Case]; c != nil {
-				out = append(out, &failure{Cause: v, group: causekey.EntryID(v.Key, false), c: c, result: res})
-			}
+		}
+	}
+	for _, res := range r.Results {
+		add(res, cases[res.Case], false)
+	}
+	for _, p := range r.Findings {
+		if c, err := scenario.Parse(p.Input, p.Files[p.Input]); err == nil && path.Ext(p.Input) == scenario.Ext && c.StepList() != nil {
+			c.Loose = true
+			add(p.Result, c, true)
 		}
 	}
 	slices.SortStableFunc(out, func(a, b *failure) int {
@@ -74,6 +85,9 @@ func (f *failure) stack() string {
 // shortest returns the least that shows the failure: a case, and the line of its failing step. For a sheet, the case has just one call. The line is
 // zero if the checks at the end have failed.
 func (f *failure) shortest() (c *scenario.Case, line int) {
+	if f.isFinding {
+		return f.c, lastLine(f.c)
+	}
 	for _, s := range f.result.Singles {
 		if s.Line != f.Line {
 			continue
@@ -133,17 +147,22 @@ func spread[T any](all []T, n int) (out []T) {
 
 // measure repeats the sample within the run's budget. Failing and passing cases take turns, so that both are there if the time runs out.
 func measure(ctx context.Context, r Run, m meter, failures []*failure) (*spectrum, error) {
-	ctx, cancel := context.WithTimeout(ctx, r.Budget)
-	defer cancel()
+	deadline := time.Now().Add(r.Budget)
 	failing := failingSample(failures)
 	passing, cases := passingSample(r.Results, failing), byName(r.Cases)
 	s := &spectrum{failing: make([]failingRun, len(failing)), passing: make([]trace, len(passing))}
+	// A case that the deadline cuts short still counts, because a failing step is often a wait that would never end.
 	retrace := func(c *scenario.Case, earlier *verdict.Result, until int) (ran trace, err error) {
+		if time.Now().After(deadline) {
+			return nil, nil
+		}
 		wasSent := false
 		places, err := m.Measure(ctx, func(ctx context.Context, target oracle.Driver) {
+			ctx, cancel := context.WithDeadline(ctx, deadline)
+			defer cancel()
 			wasSent = r.Suite.Retrace(ctx, target, c, earlier, until)
 		})
-		if err != nil || !wasSent || ctx.Err() != nil {
+		if err != nil || !wasSent {
 			return nil, err
 		}
 		return traceOf(places), nil
@@ -166,7 +185,7 @@ func measure(ctx context.Context, r Run, m meter, failures []*failure) (*spectru
 			jobs = append(jobs, func() (err error) { s.passing[i], err = retrace(cases[passing[i].Case], passing[i], 0); return err })
 		}
 	}
-	const perProcessor = 3 // a case mostly waits
+	const perProcessor = 8 // a case mostly waits
 	errs := parallel.Repeat(ctx, len(jobs), perProcessor*runtime.GOMAXPROCS(0), func(i int) error { return jobs[i]() })
 	s.places = m.Places()
 	return s, cmp.Or(errs...)
