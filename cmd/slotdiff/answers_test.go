@@ -53,6 +53,28 @@ func TestRepliesAreComparedHoweverTheyAreSent(t *testing.T) {
 	}
 }
 
+// WAIT returns early, so the write behind it runs early, and another client sees that.
+func TestEarlyWakeUpIsFiledUnderItsCommand(t *testing.T) {
+	t.Parallel()
+	const effects = "\nmaster/c1 do SET {b}k x\nmaster/c2 do INCR {b}k\n"
+	for name, c := range map[string]struct{ acked, steps string }{
+		"another reply":  {"1", "master/c1 do WAIT 1 0" + effects},
+		"the same reply": {"0", "master/c1 do WAIT 1 500" + effects + "sleep 1000\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir, run := withRedis(t)
+			writePreloaded(t, dir, "early", "ACKED="+c.acked)
+			setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1\n"+c.steps)
+			run("fuzz swarm --replay a.trace --execs 1 --new --oracle cmd:./redis --target cmd:./faulty --out out", 1, "WAIT")
+			found, _ := filepath.Glob(filepath.Join(dir, "out", "latest", "findings", "*"))
+			if len(found) != 1 || !strings.Contains(filepath.Base(found[0]), "wait") {
+				t.Errorf("want one finding, about WAIT; got %q", found)
+			}
+		})
+	}
+}
+
 // The search gets no time unless forty seconds are left.
 func TestRestOfAGateHasOnlyEpisodes(t *testing.T) {
 	t.Parallel()

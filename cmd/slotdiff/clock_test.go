@@ -35,8 +35,14 @@ func withRedis(t *testing.T) (dir string, run func(line string, code int, want s
 // writeFaulty writes ./faulty, which is ./redis with the fault of testdata/onread.c that some variables describe.
 func writeFaulty(t *testing.T, dir, variables string) {
 	t.Helper()
-	library := filepath.Join(dir, "onread.so")
-	if out, err := exec.CommandContext(t.Context(), "cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", library, "testdata/onread.c", "-ldl").CombinedOutput(); err != nil {
+	writePreloaded(t, dir, "onread", variables)
+}
+
+// writePreloaded writes ./faulty, which is Redis with the library of a C file in testdata.
+func writePreloaded(t *testing.T, dir, name, variables string) {
+	t.Helper()
+	library := filepath.Join(dir, name+".so")
+	if out, err := exec.CommandContext(t.Context(), "cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", library, "testdata/"+name+".c", "-ldl").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	script := fmt.Sprintf("#!/bin/sh\nexport %s LD_PRELOAD=\"$LD_PRELOAD:%s\"\nexec %s \"$@\"\n", variables, library, shellquote.Join(oracletest.Binary(t).Argv...))

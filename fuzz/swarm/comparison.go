@@ -128,9 +128,10 @@ func violationOf(d answers.Difference) *record.Violation {
 }
 
 // Trigger leaves out the commands on keys, which mostly create the data. If no reply shows the difference, the list begins with the last step of any
-// kind. Otherwise it begins with the first condition, which is usually a directive or a mode.
+// kind. Otherwise it begins with the first condition, which is usually a directive or a mode. For a reply that leads, the step during which it has
+// arrived goes before all these, because the later steps only show its effects.
 func (c *comparison) Trigger(d answers.Difference) (features []string) {
-	ts, last := c.engine.traits, ""
+	ts, last, waking := c.engine.traits, "", ""
 	for i := range c.trace.Steps {
 		s := &c.trace.Steps[i]
 		own := ts.featuresOf(s)
@@ -141,12 +142,18 @@ func (c *comparison) Trigger(d answers.Difference) (features []string) {
 		if cl := ts.classOfPlainest(s); cl != nil {
 			last = cmp.Or(cl.feature, last)
 		}
+		if d.Leads && i < d.Since {
+			waking = last
+		}
 		if !ts.isKeyed(s) {
 			features = withFeature(features, last)
 		}
 	}
 	if d.Kind != answers.Reply && last != "" {
 		features = append([]string{last}, features...)
+	}
+	if waking != "" {
+		features = append([]string{waking}, features...)
 	}
 	return append(features, setupFeatures(&c.trace.Setup)...)
 }

@@ -70,7 +70,7 @@ func (j *changeJob) classify(in answers.Input, found []answers.Difference) (s cl
 		switch o := j.known(d); {
 		case o == "":
 			s.open, s.features = append(s.open, d), append(s.features, j.changes.triggers[d.Symptom]...)
-		case d.Kind == answers.Reply:
+		case d.MayChangeReplies():
 			s.steps = append(s.steps, d.Place.Step)
 			fallthrough
 		default:

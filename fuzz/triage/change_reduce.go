@@ -27,13 +27,13 @@ type change struct {
 
 // reduceToOrigin reduces an input until it shows the first effect of a change, not a later one. It first reduces for the sought difference. If the
 // builds' final data then differs, it reduces for that difference, which removes the steps that only read the data. If a reply differs, it finally
-// reduces for the first such reply. ok is false if other seeds do not confirm the difference.
+// reduces for the first such reply, or for a client that was woken at another time before it. ok is false if other seeds do not confirm the difference.
 func (j *changeJob) reduceToOrigin(ctx context.Context, c change) (_ change, ok bool) {
 	if c, ok = j.reduceFor(ctx, c); !ok {
 		return c, false
 	}
 	for _, kind := range []answers.Kind{answers.Data, answers.Reply} {
-		at := slices.IndexFunc(c.all, func(d confirmed) bool { return d.Kind == kind })
+		at := slices.IndexFunc(c.all, func(d confirmed) bool { return d.Kind == kind || kind == answers.Reply && d.Leads })
 		alreadyReducedForData := kind == answers.Data && c.sought.Kind == kind
 		if at < 0 || c.all[at].Place == c.sought.Place || alreadyReducedForData {
 			continue

@@ -39,7 +39,7 @@ func (p Pair) reached() int {
 	return step
 }
 
-// Compare returns the first difference of each symptom in each answer, by kind and then by step. It counts the other answers.
+// Compare returns the first difference of each symptom in each answer, the likeliest cause of the others first. It counts the other answers.
 func (p Pair) Compare() (found []Difference, others outcome.Tally) {
 	reached := p.reached()
 	for _, place := range p.places() {
@@ -54,8 +54,22 @@ func (p Pair) Compare() (found []Difference, others outcome.Tally) {
 			}
 		}
 	}
-	slices.SortStableFunc(found, func(a, b Difference) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), a.Until-b.Until) })
-	return found, others
+	return byLikelyCause(found), others
+}
+
+// byLikelyCause sorts differences by kind and then by the step in which they begin. A client that is woken at another time before any reply differs
+// comes first; see [Difference].Leads.
+func byLikelyCause(found []Difference) []Difference {
+	slices.SortStableFunc(found, func(a, b Difference) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), a.Since-b.Since, a.Until-b.Until)
+	})
+	at := slices.IndexFunc(found, func(d Difference) bool { return d.Kind == Timing })
+	if at < 0 || found[0].Kind != Reply || found[at].Since >= found[0].Since {
+		return found
+	}
+	woken := found[at]
+	woken.Leads = true
+	return slices.Insert(slices.Delete(found, at, at+1), 0, woken)
 }
 
 // At returns all differences in one answer.

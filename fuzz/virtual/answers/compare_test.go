@@ -98,6 +98,32 @@ func TestWhatElseAConnectionShows(t *testing.T) {
 	}
 }
 
+// A client waits in step 1 with a write behind it, and another client reads that key in step 3.
+func TestClientThatIsWokenEarlyComesFirst(t *testing.T) {
+	run := func(wokenAt int, waited, read string) *Transcript {
+		return transcript(
+			Answer{Place: Place{Actor: "c2", Step: 3}, Command: "GET", At: 3, Text: read},
+			Answer{Place: Place{Actor: "c1", Step: 1}, Command: "WAIT", At: wokenAt, Text: waited},
+		)
+	}
+	for name, c := range map[string]struct {
+		other *Transcript
+		first string
+	}{
+		"with another reply":        {run(1, ":1\r\n", bulk("x")), "c1"},
+		"with the same reply":       {run(1, ":0\r\n", bulk("x")), "c1"},
+		"in the step of the read":   {run(3, ":1\r\n", bulk("x")), "c2"},
+		"after the read has failed": {run(4, ":0\r\n", bulk("x")), "c2"},
+	} {
+		usual := run(5, ":0\r\n", "$-1\r\n")
+		for _, p := range []Pair{{Reference: usual, Target: c.other}, {Reference: c.other, Target: usual}} {
+			if found, _ := p.Compare(); len(found) != 2 || found[0].Place.Actor != c.first || !found[0].MayChangeReplies() {
+				t.Errorf("%s: %+v, want %s first", name, found, c.first)
+			}
+		}
+	}
+}
+
 // Both builds have lost a reply, so that of MEMORY USAGE stands in the place of another. A wrong value is then missed, and a wrong type is not.
 func TestRepliesAfterALostOne(t *testing.T) {
 	reply := func(text string) *Transcript {

@@ -26,6 +26,12 @@ type Difference struct {
 	NewCommand string
 	// Until is the step that a run must reach to show the difference. It is zero if that takes the complete run.
 	Until int
+	// Since is the step during which a reply has first arrived on either side, and so the first in which the runs are known to differ. It is zero for
+	// any other answer.
+	Since int
+	// Leads is set for a reply that only arrives at another time, but does so before any reply differs. Its client's next requests then run at
+	// another time too, which may be why the later replies differ.
+	Leads bool
 }
 
 // Values returns Want and Got for display. Long values start shortly before the first byte that differs.
@@ -46,6 +52,9 @@ func (d *Difference) Title() string {
 	want, got := d.Values()
 	return cause.Title(d.About, got, want)
 }
+
+// MayChangeReplies reports whether the difference is one that can make the replies to later requests differ.
+func (d *Difference) MayChangeReplies() bool { return d.Kind == Reply || d.Leads }
 
 func isError(line string) bool { return strings.HasPrefix(line, "-") }
 

@@ -19,7 +19,9 @@ const nothing = "nothing"
 // compareReplies compares the last reply of each side, because a step that waits repeats its request. One side may have none.
 func (p Pair) compareReplies(wanted, received []Answer) (found []Difference, otherwise outcome.Outcome) {
 	if wanted == nil || received == nil {
-		return []Difference{compareArrivals(wanted, received)}, ""
+		d := compareArrivals(wanted, received)
+		d.Since = slices.Concat(wanted, received)[0].At
+		return []Difference{d}, ""
 	}
 	want, got := wanted[len(wanted)-1], received[len(received)-1]
 	found, otherwise = p.compareTexts(want, got)
@@ -27,7 +29,7 @@ func (p Pair) compareReplies(wanted, received []Answer) (found []Difference, oth
 		found = []Difference{compareArrivals([]Answer{want}, []Answer{got})}
 	}
 	for i := range found {
-		found[i].Until = max(want.At, got.At)
+		found[i].Since, found[i].Until = min(want.At, got.At), max(want.At, got.At)
 	}
 	return found, otherwise
 }
