@@ -25,8 +25,12 @@ import (
 type Finding struct {
 	Kind  string `json:"kind"`
 	Cause string `json:"cause"`
+	Title string `json:"title"`
 	// Signature identifies a failure, such as a crash. It is empty for a wrong answer, and in the findings of early releases.
 	Signature failure.Signature `json:"signature"`
+
+	// unconfirmed is set if the campaign could not confirm the finding. Cause may then be in the engine's own words, which no run of the case uses.
+	unconfirmed bool
 }
 
 // FindingOf returns the finding whose case is in a file. It returns nil if no finding.json with a cause is next to it.
@@ -39,6 +43,7 @@ func FindingOf(file string) *Finding {
 	if err != nil || json.Unmarshal(text, &f) != nil || f.Cause == "" {
 		return nil
 	}
+	f.unconfirmed = strings.HasPrefix(f.Cause, f.Kind+" unconfirmed ")
 	f.Cause = strings.Replace(f.Cause, f.Kind+" unconfirmed ", f.Kind+" ", 1) // "unconfirmed" is the campaign's verdict, which a run's causes lack
 	return &f
 }
@@ -61,6 +66,11 @@ func (f *Finding) is(c verdict.Cause) bool {
 	return causekey.Fatal(f.Kind) && c.Kind == f.Kind && (own == got || !f.Signature.HasStack())
 }
 
+// endsIn reports whether c is a difference at the last step of an unconfirmed finding, whose case ends where its engine saw a difference.
+func (f *Finding) endsIn(c verdict.Cause, lastLine int) bool {
+	return f.unconfirmed && f.Kind == causekey.Divergence && c.Kind == f.Kind && c.Line == lastLine && c.Known == ""
+}
+
 // ShownBy reports whether a result has the finding's cause, accepted or not.
 func (f *Finding) ShownBy(r *verdict.Result) bool { return slices.ContainsFunc(r.Causes, f.is) }
 
@@ -70,6 +80,8 @@ type Confirmation struct {
 	// Shown is set if the finding reproduced. If it did not, Reached says whether the case ran to its end each time; only then is the finding known to be
 	// gone.
 	Shown, Reached bool
+	// Uncompared is set if the finding is a wrong answer, and neither its case nor a live reference has said what is right.
+	Uncompared bool
 	// Line is the line of the step that shows the finding, and Earlier is the number of other differences before that step.
 	Line, Earlier int
 }
@@ -77,13 +89,19 @@ type Confirmation struct {
 // Confirm runs the case of a finding until the finding shows: at least once, and at most times times. A run does not stop at any other difference, because
 // the campaign's baseline may have accepted that difference, or the target may be another server than the one that was fuzzed.
 func (f *Finding) Confirm(ctx context.Context, s *gate.Suite, c *scenario.Case, seed uint64, times int) Confirmation {
+	lastLine := 0
+	for _, st := range c.Steps() {
+		lastLine = st.Line
+	}
+	shows := func(c verdict.Cause) bool { return f.is(c) || f.endsIn(c, lastLine) }
 	cfg := runner.Config{
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, Seed: seed, Mode: s.Modes()[0], Omit: s.Baseline.Omit(),
 		ReferenceKind: refkind.OfLive(s.Pair),
 		Causes: func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
 			causes := cause.Parts(c, res, step)
 			for i := range causes {
-				if !f.is(causes[i]) && causes[i].Kind == causekey.Divergence {
+				isAtEnd := f.endsIn(causes[i], lastLine) && !s.Baseline.ListsAll(c, res, step)
+				if !f.is(causes[i]) && !isAtEnd && causes[i].Kind == causekey.Divergence {
 					causes[i].Known = "not the finding"
 				}
 			}
@@ -94,13 +112,14 @@ func (f *Finding) Confirm(ctx context.Context, s *gate.Suite, c *scenario.Case, 
 	out := Confirmation{Finding: f, Reached: true}
 	for range max(1, times) {
 		res := runner.Run(ctx, s.Lay([]*scenario.Case{c})[0], cfg)
-		if i := slices.IndexFunc(res.Causes, f.is); i >= 0 {
+		if i := slices.IndexFunc(res.Causes, shows); i >= 0 {
 			return Confirmation{Finding: f, Shown: true, Line: res.Causes[i].Line, Earlier: i}
 		}
 		if guard.HasOccurred(f.Cause) { // the finding is a bug in slotdiff's own code, which the target need not have
 			return Confirmation{Finding: f, Shown: true}
 		}
-		out.Reached = out.Reached && (res.Verdict == verdict.Pass || res.Verdict == verdict.Known && res.EndedEarly == "")
+		out.Uncompared = f.Kind == causekey.Divergence && res.LacksAnswers()
+		out.Reached = out.Reached && res.PassesToEnd() && !out.Uncompared
 	}
 	return out
 }
@@ -113,6 +132,8 @@ func (c Confirmation) String() string {
 		return "the finding reproduces: " + c.Cause
 	case c.Reached:
 		return "the finding does not reproduce: " + c.Cause
+	case c.Uncompared:
+		return "the finding could not be tested, because its case lacks the reference's answers: " + c.Cause
 	}
 	return "the finding could not be tested, because its case ends early: " + c.Cause
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/app/setup/selection"
 	"github.com/slotdiff/slotdiff/app/setup/servers"
+	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/catalog"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/gate"
@@ -42,6 +43,10 @@ type Loaded struct {
 	Inputs map[string]Input
 	// Earlier is the result that the case had in the run that is replayed, or nil.
 	Earlier *evidence.CaseEntry
+	// Line is the line of log.jsonl that was read from standard input, or empty.
+	Line string
+	// Missing joins the errors of a run's failed cases that could not be loaded. It may be nil.
+	Missing error
 }
 
 type loader struct {
@@ -49,13 +54,50 @@ type loader struct {
 	loaded Loaded
 }
 
-// Load returns the cases that the arguments name.
-func (s Source) Load(args []string) (_ Loaded, err error) {
+// Load returns the cases of a part.
+func (s Source) Load(p Part) (_ Loaded, err error) {
 	l := loader{s, Loaded{Inputs: map[string]Input{}}}
+	if p.cases != nil {
+		err = l.loadCases(p)
+	} else {
+		err = l.load(p.Args)
+	}
+	if err != nil {
+		return Loaded{}, err
+	}
+	for _, c := range l.loaded.Cases {
+		if file := filepath.FromSlash(c.Path); tracker.IsOfFuzzer(c) || FindingOf(file) != nil || IsOfBug(file) {
+			tracker.MarkUnanswered(c)
+		}
+	}
+	return l.loaded, nil
+}
+
+// loadCases loads failed cases of one run, which were recorded with the same flags.
+func (l *loader) loadCases(p Part) error {
+	if err := l.Adopt(Record{Name: p.Args[0], Command: p.cases[0].Command, Seal: p.cases[0].Seal}); err != nil {
+		return fmt.Errorf("replay: %w", err)
+	}
+	for _, record := range p.cases {
+		c, err := l.caseOf(record)
+		if err != nil {
+			l.loaded.Missing = errors.Join(l.loaded.Missing, err)
+			continue
+		}
+		l.loaded.Cases = append(l.loaded.Cases, c)
+	}
+	if l.loaded.Cases == nil {
+		return l.loaded.Missing
+	}
+	return nil
+}
+
+// load loads the cases that the arguments name.
+func (l *loader) load(args []string) (err error) {
 	if len(args) == 1 && selection.IsLive(args[0]) && !scenario.IsFile(args[0]) {
-		l.loaded.Live = selection.Filter{Patterns: args, Sheets: s.Rules.New}
+		l.loaded.Live = selection.Filter{Patterns: args, Sheets: l.Rules.New}
 		l.loaded.Cases, _, err = l.loaded.Live.Stored(scenario.MixesListed)
-		return l.loaded, err
+		return err
 	}
 	c, err := l.find(args)
 	l.loaded.Cases = []*scenario.Case{c}
@@ -64,7 +106,7 @@ func (s Source) Load(args []string) (_ Loaded, err error) {
 			l.loaded.Cases, err = l.ofFolder(files)
 		}
 	}
-	return l.loaded, err
+	return err
 }
 
 func (l *loader) find(args []string) (*scenario.Case, error) {
@@ -81,6 +123,7 @@ func (l *loader) find(args []string) (*scenario.Case, error) {
 			if line, err = io.ReadAll(l.Stdin); err != nil {
 				return nil, err
 			}
+			l.loaded.Line = string(line)
 		}
 		record, err = FindLine(line, dir)
 	case IsEvidence(first):
@@ -115,13 +158,13 @@ func (l *loader) findPlain(arg string) (*scenario.Case, error) {
 	if _, statErr := os.Stat(file); err == nil || !errors.Is(statErr, fs.ErrNotExist) {
 		return c, err
 	}
-	moved, notFound := Moved(arg, strings.Replace(l.Rules.Mode, "both", verdict.Strict, 1), ".")
+	moved, noCopy := savedCopy(arg, strings.Replace(l.Rules.Mode, "both", verdict.Strict, 1), ".")
 	switch {
-	case notFound == nil:
-		l.Note("%s is not here; replaying %s", arg, moved)
-		return l.caseOf(Record{Name: arg, File: moved, Finding: filepath.Base(arg) == filepath.Base(moved)})
+	case noCopy == nil:
+		l.Note(movedNote, arg, moved)
+		return l.caseOf(Record{Name: arg, File: moved})
 	case scenario.IsFile(file):
-		return nil, fmt.Errorf("replay: %w", notFound)
+		return nil, fmt.Errorf("replay: %w", noCopy)
 	case filepath.IsAbs(arg) || strings.HasPrefix(arg, "."):
 		return nil, fmt.Errorf("replay: %s does not exist", arg)
 	}

@@ -55,8 +55,10 @@ type Record struct {
 	Finding bool
 
 	failed bool
-	ref    string // File relative to the run directory, with slashes
-	where  string // the argument that selects this record
+	line   evidence.Line // zero for a repro.case that has lost its log
+	log    string        // the file that has the record
+	ref    string        // File relative to the run directory, with slashes
+	where  string        // the argument that selects this record
 }
 
 // parseRecord reads a line of log.jsonl or a finding.json. dir holds that file.
@@ -71,7 +73,10 @@ func parseRecord(text []byte, dir string) (Record, error) {
 	if line.ReplayCmd == "" {
 		return Record{}, errNoCommand
 	}
-	r := Record{Name: line.Case, Command: evidence.CurrentCommand(line.ReplayCmd, ""), Seal: line.Seal, failed: line.Outcome != verdict.Pass && line.Outcome != verdict.Skip}
+	r := Record{
+		Name: line.Case, Command: evidence.CurrentCommand(line.ReplayCmd, ""), Seal: line.Seal,
+		failed: line.Outcome != verdict.Pass && line.Outcome != verdict.Skip, line: line.Line,
+	}
 	if line.Path != "" {
 		r.Name, r.Finding, r.ref = path.Base(path.Dir(filepath.ToSlash(line.Path))), true, reproFile
 	}
@@ -116,7 +121,7 @@ func readRecords(file string, only int) (records []Record, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
-		if r.where = file; filepath.Base(file) == findingFile {
+		if r.log, r.where = file, file; filepath.Base(file) == findingFile {
 			r.where = dir
 		}
 		return []Record{r}, nil
@@ -136,7 +141,7 @@ func readRecords(file string, only int) (records []Record, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", file, n, err)
 		}
-		if r.where = fmt.Sprintf("%s:%d", file, n); r.Finding {
+		if r.log, r.where = file, fmt.Sprintf("%s:%d", file, n); r.Finding {
 			r.where = filepath.Dir(r.File)
 		}
 		records = append(records, r)

@@ -21,10 +21,15 @@ import (
 // scheduleFile is the reduced schedule in the folder of a finding of fuzz cluster.
 const scheduleFile = "repro.schedule"
 
-// Schedule returns the schedule of a finding of fuzz cluster and the flags of its command. ok is false for any other record.
+// Schedule returns the schedule of a finding of fuzz cluster, or of a failure in a run, and the flags of its command. ok is false for any other
+// record.
 func (r Record) Schedule(defined *pflag.FlagSet) (file string, flags []Flag, ok bool) {
 	words, err := shellquote.Split(r.Command)
 	at := slices.Index(words, "--replay")
+	if at < 0 && filepath.Base(r.File) == scheduleFile {
+		flags, _, err = r.Flags(defined)
+		return r.File, flags, err == nil
+	}
 	if err != nil || at < 2 || at+1 == len(words) || words[at-2] != "fuzz" || words[at-1] != "cluster" || r.File == "" {
 		return "", nil, false
 	}

@@ -4,12 +4,9 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/slotdiff/slotdiff/harness/evidence"
 )
 
 // maxDirs bounds a search, which may start in a home directory or a large repository.
@@ -60,34 +57,4 @@ func one(files []string) (string, error) {
 		return "", nil
 	}
 	return files[0], nil
-}
-
-// Moved looks in and below dir for a case file that is no longer at the path that a replay_cmd gives. It finds a finding's repro.case in a folder of the
-// same name, or the copy that a run saved of a case that failed in this mode.
-func Moved(file, mode, dir string) (string, error) {
-	var files []string
-	if parts := strings.Split(filepath.ToSlash(file), "/"); len(parts) > 1 && parts[len(parts)-1] == reproFile {
-		// A finding's folder is named for its cause, so the last two parts of the path identify the file. The folder of a run's case is named only for the
-		// mode, such as "strict", so the path must match from "cases" on.
-		least := 2
-		if i := slices.Index(parts, "cases"); i >= 0 && !slices.Contains(parts[i:], "findings") {
-			least = len(parts) - i
-		}
-		files = endingIn(dir, path.Join(parts[len(parts)-least:]...))
-		for n := least + 1; n <= len(parts) && len(files) > 1; n++ {
-			suffix := "/" + path.Join(parts[len(parts)-n:]...)
-			closer := slices.DeleteFunc(slices.Clone(files), func(f string) bool { return !strings.HasSuffix("/"+filepath.ToSlash(f), suffix) })
-			if len(closer) > 0 {
-				files = closer
-			}
-		}
-	} else {
-		files = endingIn(dir, path.Join(evidence.CaseFolder(file, mode), reproFile))
-	}
-	found, err := one(files)
-	if err == nil && found == "" {
-		err = fmt.Errorf("%s does not exist, and no copy of it is in or below the current directory; "+
-			"go to where the run's evidence is, or pass the folder of the finding or run", file)
-	}
-	return found, err
 }

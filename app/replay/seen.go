@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/fuzz/campaign/bugs"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
@@ -35,19 +36,52 @@ func (s *Seen) Ask(ctx context.Context, target *bugs.Target, b *bugs.Bug) string
 	return s.Replayed.Line()
 }
 
-// DespitePass is called for a replay whose report has passed. It returns an error if the finding or the bug in file is nevertheless not known to be
+// Doubts returns a line for each result that has not failed, but cannot pass either, because its case was not compared up to its last step. A finding
+// that has reproduced leaves no doubt, even if it is excused and ends its case.
+func (s *Seen) Doubts(results []*verdict.Result) (lines []string) {
+	c := s.Confirmation
+	if c != nil && c.Shown || s.Replayed.Shows() {
+		return nil
+	}
+	seeksAnswer := c == nil || c.Kind == causekey.Divergence
+	for _, r := range results {
+		var why string
+		switch left := r.StepsLeft(); {
+		case r.Verdict == verdict.Fail || r.FailsAsNotRun():
+			continue
+		case left > 0:
+			why = fmt.Sprintf("did not reach its last step; %d of %d steps did not run", left, r.Planned)
+		case r.Verdict == verdict.Skip:
+			why = "was not compared"
+		case seeksAnswer && r.LacksAnswers():
+			why = "has steps without a saved answer; name a live reference with --oracle"
+		default:
+			continue
+		}
+		lines = append(lines, "the replay cannot tell: "+r.Case+" "+why)
+	}
+	return slices.Compact(lines) // --times repeats a case
+}
+
+// Untested returns an error if no run of a trace, a schedule or a stored bug has got far enough to show the failure that it was saved for.
+func (s *Seen) Untested() error {
+	if !s.Replayed.IsUntested() {
+		return nil
+	}
+	return exit.Undecided(errors.New("the replay cannot tell: " + s.Replayed.Sentence()))
+}
+
+// DespitePass is called for a replay whose report has passed. It returns an error if the finding or the bug is nevertheless not known to be
 // gone, for example because an earlier run of the input showed it. A finding's confirmation does not count in a control, which has no target.
-func (s *Seen) DespitePass(file string, isControl bool) error {
+func (s *Seen) DespitePass(isControl bool) error {
 	switch {
 	case slices.ContainsFunc(s.Results, func(r *verdict.Result) bool { return r.Verdict != verdict.Pass }): // such as an accepted difference
 	case s.Confirmation != nil && s.Confirmation.Shown && !isControl:
 		return exit.Failed(errors.New("the finding is unclear: it reproduced, but the next run passed; repeat it with --times 20"))
 	case s.Replayed.Shows():
 		return exit.Failed(errors.New("the finding reproduced at first, so the exit code is 1, although the runs in the report passed"))
-	case s.Replayed.IsUntested() && IsOfBug(file):
-		return exit.Undecided(errors.New(s.Replayed.Sentence()))
 	}
-	return nil
+	return s.Untested()
 }
 
 // DemandTarget returns an error if file records a bug of a server other than the bundled node, and the user has given no --target. The record cannot

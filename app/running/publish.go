@@ -20,7 +20,7 @@ func publish(r *opened, e *executed, ruled ruling) error {
 		notes = append(notes, reproduced(e.cases.Results))
 	}
 	if r.replay != nil {
-		notes = append(notes, r.replay.after(e.cases.Results)...)
+		notes = slices.Concat(notes, r.replay.after(e.cases.Results), r.replay.doubts(e.cases.Results))
 	}
 	for _, note := range notes {
 		e.out.Note(note)

@@ -29,6 +29,8 @@ type replayHooks struct {
 	// before, which may be nil, runs once the sides are open. after runs once the cases have finished. Both return notes for the report.
 	before func(context.Context, *gate.Suite) string
 	after  func([]*verdict.Result) []string
+	// doubts returns a note for each result that keeps the replay from passing, although it has not failed.
+	doubts func([]*verdict.Result) []string
 }
 
 // Run replays the cases, and stores their results in seen. If the case is a fuzzer's finding or a stored bug, Run first checks whether that still
@@ -40,7 +42,7 @@ func (r Replay) Run(ctx context.Context, o Options, seen *replay.Seen) error {
 	if o.Servers.Control {
 		o.Command, o.Servers.Target = commandControl, ""
 	}
-	hooks := &replayHooks{earlier: r.Earlier, adoptedOracle: r.OracleAdopted, after: func(results []*verdict.Result) []string {
+	hooks := &replayHooks{earlier: r.Earlier, adoptedOracle: r.OracleAdopted, doubts: seen.Doubts, after: func(results []*verdict.Result) []string {
 		seen.Results = results
 		if len(r.Inputs) > 1 {
 			return replay.ByCause(r.Inputs, results)
@@ -48,7 +50,7 @@ func (r Replay) Run(ctx context.Context, o Options, seen *replay.Seen) error {
 		return nil
 	}}
 	var file string
-	if len(r.Cases) > 0 {
+	if len(r.Cases) == 1 {
 		file = filepath.FromSlash(r.Cases[0].Path)
 	}
 	if replay.IsOfBug(file) {
@@ -66,7 +68,7 @@ func (r Replay) Run(ctx context.Context, o Options, seen *replay.Seen) error {
 	if err := Run(ctx, o, Request{Given: &Given{Cases: r.Cases, Live: r.Live, replay: hooks}}); err != nil {
 		return err
 	}
-	return seen.DespitePass(file, o.Servers.Control)
+	return seen.DespitePass(o.Servers.Control)
 }
 
 // readBug reads the stored bug whose case is replayed, and changes o to match it, for example to use the bug's seed. The run gets a live reference

@@ -41,13 +41,14 @@ func rule(r *opened, e *executed) ruling {
 // ending collects all that the exit code of a run depends on.
 func (r *opened) ending(e *executed, sum *evidence.Summary, problems error) outcome.Ending {
 	return outcome.Ending{
-		Cases:         &sum.Outcomes,
-		Policy:        sum.Policy,
-		EmptyShard:    r.Shard != "" && len(r.Cases)+len(sum.Cases) == 0,
-		StaleBaseline: errors.Is(problems, gate.ErrStale),
-		Unreached:     errors.Is(problems, untested.ErrUnreached),
-		Incomplete:    sum.Interrupted || r.Invalid != nil || problems != nil || e.unwritten != nil,
-		Shortage:      e.shortage != nil,
+		Cases:          &sum.Outcomes,
+		Policy:         sum.Policy,
+		EmptyShard:     r.Shard != "" && len(r.Cases)+len(sum.Cases) == 0,
+		StaleBaseline:  errors.Is(problems, gate.ErrStale),
+		Unreached:      errors.Is(problems, untested.ErrUnreached),
+		UndecidedCheck: r.replay != nil && r.replay.doubts(e.cases.Results) != nil,
+		Incomplete:     sum.Interrupted || r.Invalid != nil || problems != nil || e.unwritten != nil,
+		Shortage:       e.shortage != nil,
 	}
 }
 

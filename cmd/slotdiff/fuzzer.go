@@ -2,11 +2,13 @@ package main
 
 import (
 	"cmp"
+	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/app/fuzzing"
+	"github.com/slotdiff/slotdiff/app/replay"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
@@ -52,11 +54,27 @@ func campaignCommand(use campaignUse) *fuzzer {
 					return err
 				}
 			}
+			if err := locateReplay(cmd); err != nil {
+				return err
+			}
 			return fuzzing.ExitError(f.runCampaign())
 		},
 	}
 	campaignFlags(f.Command, &f.opt, use)
 	return f
+}
+
+// locateReplay points --replay, if the fuzzer has that flag, to where its file has moved.
+func locateReplay(cmd *cobra.Command) error {
+	flag := cmd.Flags().Lookup("replay")
+	if flag == nil {
+		return nil
+	}
+	file, err := replay.Locate(flag.Value.String(), notifier(cmd))
+	if err != nil {
+		return fmt.Errorf("--replay: %w", err)
+	}
+	return flag.Value.Set(file)
 }
 
 // newFuzzer returns a fuzzer with the context and the output of the command that runs it.

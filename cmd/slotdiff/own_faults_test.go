@@ -32,8 +32,8 @@ var injected = []struct{ file, function, code string }{
 	{"harness/runner/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "stuck" && op.Times > 1 { interruptSelf(); select {} }`},
 }
 
-// buildWithFaults builds slotdiff, and with it the bundled node, with the injected faults.
-func buildWithFaults(t *testing.T) string {
+// overlayWithFaults returns the file for go build -overlay that adds the injected faults to the checkout.
+func overlayWithFaults(t *testing.T) string {
 	t.Helper()
 	root, err := filepath.Abs(checkoutDir)
 	if err != nil {
@@ -62,8 +62,14 @@ func buildWithFaults(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	program := filepath.Join(dir, "slotdiff")
-	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", setuptest.Write(t, filepath.Join(dir, "overlay.json"), overlay), "-o", program, ".")
+	return setuptest.Write(t, filepath.Join(dir, "overlay.json"), overlay)
+}
+
+// buildWithFaults builds slotdiff, and with it the bundled node, with the injected faults.
+func buildWithFaults(t *testing.T) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), "slotdiff")
+	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", overlayWithFaults(t), "-o", program, ".")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -26,12 +26,13 @@ func replayCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "replay CASE|DIR|INPUT [NAME]",
 		Short: "Replay a case, a finding or crashing inputs",
-		Long: `Runs one case again: by its name, from a file, or from the directory of a run or a finding.
+		Long: `Runs a case again: by its name, from a file, or from the directory of a run or a finding.
 
 The arguments are one of:
 
   CASE          its name, or a .case file
-  DIR           the folder of a bug or a finding, or a run with one failure
+  DIR           the folder of a bug or a finding
+  DIR           a run: all its failures
   DIR           a campaign: its findings, the worst first, until one fails
   DIR NAME      a run or campaign, and a case or finding in it
   log.jsonl:N   line N of a run's log
@@ -49,8 +50,8 @@ An INPUT is sent to the target alone, first from an unknown node and then from a
 cluster. The target must survive, keep answering and restart.
 
 For a finding of a fuzzer, replay first says whether that same failure still occurs, even if other
-answers differ too. With --times it reports how often the case failed. Exit codes are the same as
-for run, except with --bisect:
+answers differ too. With --times it reports how often the case failed. A replay that does not reach
+its last step cannot tell, and does not pass. Exit codes are the same as for run, except with --bisect:
 
   git bisect run sh -c 'make || exit 125
     slotdiff replay --bisect CASE --target cmd:./my-server'`,
@@ -86,10 +87,13 @@ type replayer struct {
 	seen           replay.Seen
 }
 
-func (r *replayer) replay(args []string, bisect bool) (err error) {
-	flags := r.cmd.Flags()
+func (r *replayer) replay(p replay.Part, bisect bool) (err error) {
+	flags, args := r.cmd.Flags(), p.Args
 	if flags.Changed("times") {
 		r.seen.Times = r.opt.Times
+	}
+	if p.HasCases() {
+		return r.replayCases(p)
 	}
 	if len(args) == 1 && !replay.HasFlags(args[0]) {
 		if args[0], err = replay.FileOf(args[0], r.opt.Output.Dir); err != nil {
@@ -107,11 +111,16 @@ func (r *replayer) replay(args []string, bisect bool) (err error) {
 	case s != nil:
 		return r.replaySaved(s, bisect)
 	}
+	return r.replayCases(replay.Part{Args: args})
+}
+
+func (r *replayer) replayCases(p replay.Part) error {
+	flags := r.cmd.Flags()
 	source := replay.Source{
 		Stdin: io.LimitReader(r.cmd.InOrStdin(), maxInput), Out: r.opt.Output.Dir,
 		Adopt: r.adopt, Rules: &r.opt.Rules, Servers: &r.opt.Servers, Note: r.note,
 	}
-	loaded, err := source.Load(args)
+	loaded, err := source.Load(p)
 	if err != nil {
 		return err
 	}
@@ -119,16 +128,28 @@ func (r *replayer) replay(args []string, bisect bool) (err error) {
 	if err := o.Check(); err != nil {
 		return r.explain(err)
 	}
+	if err := loaded.PrepareSharedCode(r.cmd.Context(), o.Servers.Target, r.note); err != nil {
+		return err
+	}
 	o.Servers.Control = r.control
 	request := running.Replay{
 		Loaded: loaded, OracleGiven: flags.Changed("oracle"), SeedGiven: flags.Changed("seed"),
 		OracleAdopted: slices.Contains(r.adoptedServers, "--oracle"),
 	}
-	return r.explain(request.Run(r.cmd.Context(), o, &r.seen))
+	err = r.explain(request.Run(r.cmd.Context(), o, &r.seen))
+	if loaded.Missing == nil || exit.IsOfRerun(err) {
+		return err
+	}
+	return exit.After(exit.Code(err), errors.Join(exit.WithoutCode(err), loaded.Missing))
 }
 
-func (r *replayer) note(format string, args ...any) {
-	fmt.Fprintln(r.cmd.ErrOrStderr(), safetext.Line(fmt.Sprintf(format, args...)))
+func (r *replayer) note(format string, args ...any) { notifier(r.cmd)(format, args...) }
+
+// notifier returns a function that prints a line on the standard error of cmd.
+func notifier(cmd *cobra.Command) func(format string, args ...any) {
+	return func(format string, args ...any) {
+		fmt.Fprintln(cmd.ErrOrStderr(), safetext.Line(fmt.Sprintf(format, args...)))
+	}
 }
 
 // replayFlags returns the flags of the command replay, with which a recorded replay command is parsed.

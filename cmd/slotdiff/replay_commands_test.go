@@ -3,9 +3,11 @@
 package main
 
 import (
+	"errors"
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -71,6 +73,9 @@ func printedCommands(t *testing.T, dir, output string) (all []printed, sources s
 				add(source, filepath.Dir(file), m[1])
 			}
 		case "summary.json":
+			if run, _ := filepath.Rel(dir, filepath.Dir(file)); strings.HasSuffix(run, "-run") {
+				add("run", dir, "slotdiff replay "+run)
+			}
 			for _, command := range ofCollection.FindAllString(string(setuptest.Read(t, file)), -1) {
 				add("collection", dir, command)
 			}
@@ -112,6 +117,7 @@ func TestReplayCommandsTellTheTruth(t *testing.T) {
 	)
 	inputs := map[string]string{
 		"a.case":     echoes,
+		"b.case":     echoes,
 		"a.trace":    readsEncoding,
 		"a.schedule": movesASlot,
 	}
@@ -129,7 +135,10 @@ func TestReplayCommandsTellTheTruth(t *testing.T) {
 		exit    int
 		sources string
 	}{
-		"failed case":          {wrongAnswer, "run a.case --oracle recorded --retries 0", false, 1, "log terminal"},
+		"two failed cases":     {wrongAnswer, "run a.case b.case --oracle recorded --retries 0", false, 1, "log run terminal"},
+		"failed trace":         {inTrace, "run a.trace --oracle recorded", false, 1, "log page run terminal"},
+		"failed schedule":      {inSchedule, "run a.schedule --oracle cmd:./last-release", false, 1, "log page run terminal"},
+		"failed case":          {wrongAnswer, "run a.case --oracle recorded --retries 0", false, 1, "log run terminal"},
 		"wrong answer":         {wrongAnswer, commands + "--only ECHO --bugs bugs", false, 1, "bug collection log page terminal"},
 		"crash in a case":      {crash, commands + "--only ZADD", false, 1, "log page terminal"},
 		"unconfirmed case":     {wrongAnswer, commands + "--only ECHO", true, 2, "log page terminal"},
@@ -158,8 +167,23 @@ func TestReplayCommandsTellTheTruth(t *testing.T) {
 				t.Errorf("exit code %d and commands from %q, want %d and %q\n%s", code, sources, kind.exit, kind.sources, out)
 			}
 			kind.replay(t, all)
+			kind.replay(t, moveResults(t, w.dir, all))
 		})
 	}
+}
+
+// moveResults moves the folders of a run, a campaign and its bugs, as a download does. It returns the commands that name a file in them.
+func moveResults(t *testing.T, dir string, all []printed) []printed {
+	t.Helper()
+	if err := os.Mkdir(filepath.Join(dir, "download"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"artifacts", "bugs"} {
+		if err := os.Rename(filepath.Join(dir, name), filepath.Join(dir, "download", "job-"+name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			t.Fatal(err)
+		}
+	}
+	return slices.DeleteFunc(all, func(p printed) bool { return p.dir != dir || p.source == "run" })
 }
 
 // replay runs each command on the faulty build, on the mended one, and on one that does not start.
@@ -244,6 +268,10 @@ func TestReplayFailsIfTheReferenceHasTheBugToo(t *testing.T) {
 	run("replay repro.trace"+servers, 1, failed)
 	run("replay repro.trace --new"+servers, 0, "inherited")
 	run("replay repro.trace --bisect"+servers, 1, "the finding reproduces")
+
+	// Another failure of both builds passes a campaign, but ends the trace before it can show the finding.
+	writeFaulty(t, dir, "FAULT=hang TRIGGER=IMPORTING")
+	run("replay repro.trace --new"+servers, 2, "the replay cannot tell")
 }
 
 // A bug that has reproduced fails the report, even if none of the report's own runs shows it.
@@ -255,6 +283,75 @@ func TestReplayReportsABugThatStrikesOnce(t *testing.T) {
 	run("replay repro.schedule --times 1 --target cmd:./faulty --oracle none", 1, "result: failed (exit code 1)", "ONCE="+filepath.Join(dir, "struck"))
 	if page := setuptest.Read(t, filepath.Join(dir, "artifacts/fuzz/latest/summary.md")); !strings.Contains(string(page), "de != NULL") {
 		t.Errorf("the report does not name the bug:\n%s", page)
+	}
+}
+
+// A campaign with --fail-fast may save a finding before the reference has run its case. The steps then have no answers.
+func TestReplayCommandsOfAFindingWithoutAnswers(t *testing.T) {
+	t.Parallel()
+	oracletest.Release(t, "redis", "8.6.3")
+	flawedNode := "exec " + setuptest.Build(t, t.TempDir(), "../../tests/mock") + " flawed "
+	target := builds{flawedNode + `'"Regressed":true'`, flawedNode + "''"}
+	w := plainWorkspace(t, "BUILD=faulty")
+	target.write(t, w.dir)
+	w.write(t, "last-release", "#!/bin/sh\nexec "+shellquote.Join(oracletest.Binary(t).Argv...)+` "$@"`)
+	const command = "slotdiff replay old/findings/echo/repro.case --seed 1 --oracle cmd:./last-release --target cmd:./my-server"
+	setuptest.Write(t, filepath.Join(w.dir, "renamed", "finding.json"),
+		`{"kind": "divergence", "cause": "divergence unconfirmed in the words of the engine", "path": "old/findings/echo/repro.case"}`)
+	setuptest.Write(t, filepath.Join(w.dir, "renamed", "repro.case"), "# Not confirmed: ECHO\n\nnode a\n----\nok\n\na SET k v\n----\n\na ECHO x\n----\n")
+	target.replay(t, []printed{{"log", w.dir, command}})
+	for _, c := range []struct {
+		line string
+		code int
+		want string
+	}{
+		{command, 1, "the finding reproduces"},
+		{command + " --bisect", 1, "the finding reproduces"},
+		{"BUILD=mended " + command + " --bisect", 0, "the finding does not reproduce"},
+		{command + " --oracle recorded", 2, "the replay cannot tell"},
+		{command + " --oracle recorded --bisect", 125, "lacks the reference's answers"},
+	} {
+		if code, out := w.run(t, "sh", c.line); code != c.code || !strings.Contains(out, c.want) {
+			t.Errorf("%s: exit code %d, want %d and %q\n%s", c.line, code, c.code, c.want, out)
+		}
+	}
+}
+
+// The installed slotdiff has a codec of its own, which is not the one to test in a checkout.
+func TestReplayCommandTestsTheCodecOfTheCheckout(t *testing.T) {
+	t.Parallel()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	root, err := filepath.Abs(checkoutDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	flags, err := exec.CommandContext(t.Context(), "go", "env", "GOFLAGS").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cache, err := exec.CommandContext(t.Context(), "go", "env", "GOCACHE").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	installed := filepath.Join(dir, "slotdiff")
+	setuptest.WriteProgram(t, installed, setuptest.Read(t, self))
+	// The programs of this checkout go into a cache of their own, so that no other test gets them.
+	checkout := &workspace{dir: root, env: append(os.Environ(), "XDG_CACHE_HOME="+t.TempDir(), "GOCACHE="+strings.TrimSpace(string(cache)),
+		"GOFLAGS="+strings.TrimSpace(string(flags))+" -overlay="+overlayWithFaults(t))}
+	const key = "Check accepts a packet that does not parse"
+	file := setuptest.Write(t, filepath.Join(dir, "finding", "repro.case"), "compare: none\n\nnode a\n----\nok\n\npuppet p\n----\nok\n\n"+
+		"p dial a\n----\nok\n\np send UPDATE\nabout $p.id configEpoch=1 slots=0\n----\nok\n")
+	setuptest.Write(t, filepath.Join(dir, "finding", "finding.json"),
+		`{"kind": "invariant", "cause": "invariant `+key+`", "title": "code that slotdiff shares with the bundled node: `+key+`"}`)
+	for fault, want := range map[string]int{"drops-valid": 1, "": 0} {
+		code, out := checkout.run(t, "sh", "FAULT="+fault+" "+shellquote.Join(installed, "replay", file, "--oracle", "recorded", "--out", filepath.Join(dir, "out")))
+		if code != want {
+			t.Errorf("with the fault %q: exit code %d, want %d\n%s", fault, code, want, out)
+		}
 	}
 }
 

@@ -59,12 +59,14 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 	err = fuzzing.ExitError(sum, err)
 	hasFindings := sum != nil && len(sum.Findings)+len(sum.Withheld) > 0
 	switch {
-	case err != nil || bisect || hasFindings:
+	case err != nil || bisect:
 		return err
+	case hasFindings: // they are excused, but may have ended each run before the step that matters
+		return r.seen.Untested()
 	case sum == nil && r.seen.Replayed.Shows():
 		return exit.Failed(nil)
 	}
-	return r.seen.DespitePass(s.File, false)
+	return r.seen.DespitePass(false)
 }
 
 // bisectPair replays a difference between two builds once, for git bisect. It leaves the baseline out, because the baseline could accept the

@@ -162,6 +162,9 @@ wait that is too short.
 			o := invokedAs(cmd, opt)
 			o.Servers.Control = true
 			err := o.Check()
+			if err == nil && len(args) == 1 && scenario.IsFile(args[0]) { // this may be the replay command of a control's finding
+				args[0], err = replay.Locate(args[0], notifier(cmd))
+			}
 			if err == nil {
 				err = running.Run(cmd.Context(), o, running.Request{Args: args})
 			}

@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/peer/guard"
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -42,6 +43,7 @@ func caseOf(file string, b *tracker.Bug) (*scenario.Case, error) {
 	if err := verb.Check(c); err != nil {
 		return nil, err
 	}
+	tracker.MarkUnanswered(c)
 	c.Header.TargetOnly = c.Header.TargetOnly || b.Signature != "" && len(c.Header.Mixes) == 0
 	return c, nil
 }
@@ -52,6 +54,9 @@ func readsState(key string) bool {
 
 func (t caseReplayer) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
 	found, failures, complete := t.show(ctx, b, t.opts.Oracle == nil)
+	if guard.IsNamedIn(b.Title) && guard.HasOccurred(b.Cause) { // the bug is in slotdiff's own code, so no side shows it
+		return append(failures, new(*b)), false
+	}
 	isFiledAnswer := tracker.IsFiled(b) && b.IsAnswer()
 	if complete && t.opts.Oracle != nil && isFiledAnswer { // the sides may agree only because the reference has the bug too
 		_, saved, _ := t.show(ctx, b, true)
@@ -87,7 +92,8 @@ func (t caseReplayer) show(ctx context.Context, b *tracker.Bug, asSaved bool) (f
 		}
 	}
 	enterKnown(t.register, b, failures)
-	return found, failures, res.Verdict == verdict.Pass || res.Verdict == verdict.Known && res.EndedEarly == ""
+	isUncompared := b.IsAnswer() && res.LacksAnswers()
+	return found, failures, res.PassesToEnd() && !isUncompared
 }
 
 // bugNamedLike converts a finding to a bug. If the finding's answer differs in the part that the stored bug is about, the bug gets the stored bug's

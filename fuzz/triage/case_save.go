@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
+	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -197,9 +198,9 @@ func (t *Triage) partsOf(c cause.Cause) []verdict.Cause {
 func comments(g *Finding, f *caseCause) []string {
 	out := []string{g.Cause + "."}
 	if g.Confirmed == 0 {
-		out[0] = "Not confirmed: " + f.candidate.Note
+		out[0] = tracker.NotConfirmed + f.candidate.Note
 	}
-	return append(out, "", fmt.Sprintf("Found by slotdiff fuzz, seed %d, episode %d; reproduced %d of %d times.", g.Seed, g.Episode,
+	return append(out, "", fmt.Sprintf("%s, seed %d, episode %d; reproduced %d of %d times.", tracker.FoundBy, g.Seed, g.Episode,
 		g.Confirmed, g.Times))
 }
 

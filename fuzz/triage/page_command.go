@@ -18,6 +18,8 @@ import (
 var (
 	// mixesServers matches the line of a case or a trace that puts nodes of the reference into the cluster.
 	mixesServers = lazyre.New(`(?m)^(mixes:|\s*reference\s)`)
+	// lacksAnswer matches an empty block, which a case has if its finding is unconfirmed and the reference has not run it.
+	lacksAnswer = lazyre.New(`(?m)^----\n$`)
 	// upgrades matches the event of a schedule that needs the old version.
 	upgrades = lazyre.New(`(?m)^\+\d+ (up|down)grade\b`)
 )
@@ -45,7 +47,7 @@ func (t *Triage) addCommand(b *tracker.Bug) {
 	// The command leaves out --new, so that the replay shows the bug whatever the reference does.
 	flags = append(flags, slices.DeleteFunc(others, func(word string) bool { return word == "--new" })...)
 	switch {
-	case mixesServers.Match(b.Text):
+	case mixesServers.Match(b.Text), b.Kind == tracker.Case && b.IsAnswer() && lacksAnswer.Match(b.Text):
 		if t.opts.OracleFlag != "" {
 			flags = append(flags, "--oracle", t.opts.OracleFlag)
 		}

@@ -132,6 +132,9 @@ type Step struct {
 	Replaced []string
 	// Added is set if the file does not have the step, so that no recording has it either. It is not part of the text.
 	Added bool
+	// Unanswered is set if the block is empty because no reference has run the step, as in an unconfirmed finding. Only a live reference can then judge
+	// the answer. It is not part of the text.
+	Unanswered bool
 }
 
 // Original returns the expected block as the file has it.

@@ -107,7 +107,10 @@ const handedOver = "SLOTDIFF_OF_CHECKOUT"
 
 // HandOver is for commands that test the node inside slotdiff's own process, such as the simulator. In a checkout, it builds that checkout's
 // slotdiff and replaces this process with it, under the same arguments. It returns nil if this program is the right one already.
-func HandOver(ctx context.Context) error {
+func HandOver(ctx context.Context) error { return HandOverAs(ctx, os.Args) }
+
+// HandOverAs is [HandOver] with another command line, which begins with the program's name.
+func HandOverAs(ctx context.Context, args []string) error {
 	if os.Getenv(handedOver) != "" || !insideCheckout() || isJustCompiled() {
 		return nil
 	}
@@ -115,7 +118,7 @@ func HandOver(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("bundled node: %w", err)
 	}
-	return syscall.Exec(exe, os.Args, append(os.Environ(), handedOver+"=1"))
+	return syscall.Exec(exe, args, append(os.Environ(), handedOver+"=1"))
 }
 
 // isJustCompiled reports whether go run or go test has built this program from local files. They keep their programs in a folder named go-build.

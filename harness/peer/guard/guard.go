@@ -43,8 +43,14 @@ type Bug struct {
 
 func (f *Bug) Error() string { return f.Key }
 
+// subject begins the title of every bug. Stored findings are recognized by it.
+const subject = "code that slotdiff shares with the bundled node: "
+
 // Title says what has failed, for a reader who expects findings to be about a server.
-func (f *Bug) Title() string { return "code that slotdiff shares with the bundled node: " + f.Key }
+func (f *Bug) Title() string { return subject + f.Key }
+
+// IsNamedIn reports whether a text, such as the title of a finding or the comment of its case, has the title of a [Bug].
+func IsNamedIn(text string) bool { return strings.Contains(text, subject) }
 
 // Finding is the first occurrence of a bug. Later occurrences with the same key are not kept.
 type Finding struct {

@@ -139,6 +139,8 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
 	case j.c.Header.TargetOnly:
 		j.judgeSurvival(st, step, seen)
+	case st.Step.Unanswered && j.cfg.Oracle == nil:
+		j.judgeUnanswered(st, step, seen)
 	case isRow:
 		j.judgeRow(row, step)
 	case j.endsForRefusal(st, step, seen):

@@ -57,7 +57,7 @@ func (j *Judge) SetWant(op *verb.Reading, step *verdict.Step) {
 	}
 	referenceAnswered := step.Oracle != nil && step.Oracle.Lacks == ""
 	hasCondition := st.Conditional() && st.Expect != nil
-	isUnrecorded := j.cfg.Explore && !hasCondition
+	isUnrecorded := (j.cfg.Explore || st.Unanswered) && !hasCondition
 	if referenceAnswered && (j.cfg.Foreign || isUnrecorded) {
 		step.Want = step.Oracle.Lines
 	}

@@ -36,6 +36,14 @@ func (j *Judge) judgeSurvival(op *verb.Reading, step *verdict.Step, seen Observe
 	j.Check(step)
 }
 
+// judgeUnanswered judges a step that has neither a saved answer nor a live reference. The target must survive it, and its answer is not compared.
+func (j *Judge) judgeUnanswered(op *verb.Reading, step *verdict.Step, seen Observed) {
+	j.judgeSurvival(op, step, seen)
+	if step.Verdict == verdict.Pass {
+		step.Outcome = outcome.Unrecorded
+	}
+}
+
 // withholding are the commands that may rightly leave a client without a reply: by blocking, by pausing it, or by turning replies off.
 var withholding = lazyre.New(`(?i)\b(B[LRZ](M?POP\w*|MOVE)|BLOCK|WAIT(AOF)?|PAUSE|REPLY|FAILOVER|P?SYNC|REPLCONF|SLEEP|MIGRAT\w+|SETSLOT|SHUTDOWN|MFSTART)\b`)
 
