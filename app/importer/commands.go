@@ -20,6 +20,7 @@ type connection struct {
 	actor string // "a" or "a/c1"
 
 	inMulti       bool
+	greeted       bool            // it has sent the HELLO 3 that the input leaves out
 	blocking      *session.Action // the blocking command whose reply the case has not read yet, or nil
 	db            uint16
 	subscriptions [][2]string // the command and its argument
@@ -28,7 +29,7 @@ type connection struct {
 
 // hasState reports whether the command changes the state of its connection, as MULTI does, or may block the connection.
 func hasState(a *session.Action) bool {
-	return a.MayBlock() || strings.HasPrefix(a.Name(), "CLIENT ") || a.DB != 0 ||
+	return a.MayBlock() || strings.HasPrefix(a.Name(), "CLIENT ") || a.DB != 0 || a.RESP3 ||
 		a.Is("SELECT", "MULTI", "WATCH", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "READONLY", "ASKING", "HELLO", "AUTH", "RESET", "QUIT")
 }
 
@@ -125,6 +126,7 @@ func (b *builder) perform(a *session.Action) {
 	b.sleep(a, h)
 	s, hasKeys := a.Slot()
 	if a.Redirected && hasKeys && slices.ContainsFunc(b.hosts, func(o *host) bool { return o.migrating[s] == h }) {
+		b.greet(a, b.connection(a, h))
 		b.step(b.connection(a, h).actor, "ASKING") // redis-cli prints ASK like MOVED
 	}
 	owner := b.owner(s)
@@ -223,6 +225,7 @@ func (b *builder) send(a *session.Action, h *host) {
 // prepare puts a connection and its node into the state in which the report sent a command.
 func (b *builder) prepare(a *session.Action, c *connection) {
 	b.collect(c)
+	b.greet(a, c)
 	b.replicate(c.host.master)
 	if a.Is("CLIENT UNBLOCK") || a.Is("CLIENT KILL") && a.Arg(2) == "ID" || a.Is("CLIENT TRACKING") && a.Arg(3) == "REDIRECT" {
 		b.Note(a.Where, "%s names a client by its id, which will be another one in the case", a.Name())
@@ -238,6 +241,14 @@ func (b *builder) prepare(a *session.Action, c *connection) {
 	default:
 		b.step(c.actor, "SELECT", strconv.Itoa(int(a.DB)))
 		c.db = a.DB
+	}
+}
+
+// greet switches a connection to RESP3, if the report's answers show that protocol.
+func (b *builder) greet(a *session.Action, c *connection) {
+	if a.RESP3 && !c.greeted {
+		b.step(c.actor, "HELLO", "3")
+		c.greeted = true
 	}
 }
 

@@ -11,6 +11,7 @@
 //
 // A command goes to the node at its prompt, or else to the one that a caption names, as "On the replica (port 7001):" does.
 // A label such as "Client 2:" or a prompt such as "client2>" selects a connection, and a blocking command becomes the steps send and recv.
+// The answers show a connection's protocol, and may be raw replies such as +OK. The same commands on several servers become a case for one node.
 // Left out are the commands that clients send by themselves, scripts that name another host, MODULE LOAD, CONFIG SET of paths and ports,
 // and AUTH unless the input sets a password.
 package importer

@@ -39,6 +39,8 @@ type Action struct {
 	Typed bool
 	// ShowsDB is set if DB was read from a prompt or a MONITOR line. Both show any database other than 0, so a DB of 0 is then known, not assumed.
 	ShowsDB bool
+	// RESP3 is set if answers show that its connection speaks that protocol, and the input does not have the HELLO.
+	RESP3 bool
 	// logged is set if a server's log shows that it ran the command.
 	logged bool
 	// Follows is set if the command was sent by a redis-cli -c that follows redirects without printing them.
@@ -47,6 +49,8 @@ type Action struct {
 	Redirected bool
 	// filtered is set if the reply went through another program, such as grep.
 	filtered bool
+	// product is as in [promptInfo].
+	product string
 
 	upper string // caches the result of Name
 }

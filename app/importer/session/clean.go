@@ -24,6 +24,8 @@ type line struct {
 	quotation bool
 	// respelled is set if characters within the line were replaced, and trimmed if some were removed from its ends.
 	respelled, trimmed bool
+	// fromRaw is set if the line stands for a part of a raw reply, so that it is no command even if it reads like one.
+	fromRaw bool
 }
 
 func (l line) where() string { return "line " + strconv.Itoa(l.number) }

@@ -45,6 +45,8 @@ type output struct {
 	resumed bool // other commands came between the command and its reply
 	cut     bool // the typed line runs further commands, which were dropped at the session's limit
 	took    time.Duration
+	// showsRESP3 is set if a raw reply has a type of that protocol.
+	showsRESP3 bool
 }
 
 // expects reports whether a line that looks like a command is rather a reply, as "set" is to TYPE.
@@ -139,6 +141,7 @@ func (r *textReader) closeOutput() {
 	for i, a := range o.actions {
 		if !a.filtered || a.Is("INFO", "CLUSTER INFO") {
 			a.Reply, a.Took, a.Blocked = replies[i], o.took, o.took > 0 || o.resumed
+			a.RESP3 = o.showsRESP3
 		}
 	}
 }

@@ -88,13 +88,18 @@ func (r *textReader) inlineCommands(text string) (taken []string) {
 	alone := labeledCommand.MatchString(text)
 	for _, m := range codeSpan.FindAllStringSubmatch(text, -1) {
 		args, _ := splitArgs(m[1])
-		if c, _ := (&Action{Args: args}).Command(); c != nil && (len(args) > 1 || alone && looksLikeCommand(m[1])) {
-			r.Note(r.where(), "a command was taken from within a sentence")
-			r.closeOutput()
+		c, _ := (&Action{Args: args}).Command()
+		isOne := c != nil && (len(args) > 1 || alone && looksLikeCommand(m[1]))
+		if !isOne && splitCommands(m[1]) == nil {
+			continue
+		}
+		r.Note(r.where(), "a command was taken from within a sentence")
+		r.closeOutput()
+		if !r.sendSeveral(m[1], promptInfo{}) {
 			r.noteCleaning(m[1], r.at, false)
 			r.send(args, promptInfo{})
-			taken = append(taken, m[1])
 		}
+		taken = append(taken, m[1])
 	}
 	return taken
 }

@@ -82,6 +82,7 @@ func (s *Session) ReadText(data []byte) error {
 		s.Format = "a MONITOR log"
 	}
 	for ; r.at < len(r.lines); r.at++ {
+		r.respellRawReply()
 		l := r.lines[r.at]
 		plain := !monitored && (r.blocks[l.block].bare || !typed && (l.block > 0 || !inBlocks))
 		if err := r.line(l, monitored, plain); err != nil {
@@ -93,7 +94,9 @@ func (s *Session) ReadText(data []byte) error {
 	r.resolveNames()
 	r.noteUnclearCaptions()
 	r.separateMachines()
+	r.mergeComparison()
 	r.mergeRepeats()
+	r.inferProtocols()
 	return nil
 }
 
@@ -132,7 +135,7 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 	case l.text == endOfBlock:
 		r.closeOutput()
 		r.current.bare = false
-	case (plain || r.current.bare) && isCommand(l.text) && !r.output.expects(l.text):
+	case (plain || r.current.bare) && isCommand(l.text) && !l.fromRaw && !r.output.expects(l.text):
 		if r.blocks[l.block].bare && r.current.addr == "" {
 			r.current.addr = r.firstAddr()
 		}
@@ -183,6 +186,9 @@ func (r *textReader) redirected(slot, addr string) {
 
 // isCommand reports whether text starts with a command of Redis and is no sentence, such as "Set up three nodes".
 func isCommand(text string) bool {
+	if splitCommands(text) != nil && !isProse(text) {
+		return true
+	}
 	fields := strings.Fields(text)
 	if len(fields) == 0 || !KnownCommand(strings.Trim(fields[0], `"`)) || isProse(text) {
 		return false
@@ -207,7 +213,9 @@ func isProse(text string) bool {
 
 // promptInfo is what a prompt shows. addr is empty if the prompt names no node. terminal is empty unless the prompt names a client, as "client1>" does.
 type promptInfo struct {
-	addr, terminal      string
+	addr, terminal string
+	// product is the prompt if that is only "redis" or "valkey".
+	product             string
 	db                  uint16
 	inMulti, subscribed bool
 }
@@ -222,7 +230,9 @@ func cutPrompt(l line) (p promptInfo, rest string, ok bool) {
 	switch {
 	case m == nil:
 		return p, l.text, l.quoted && !l.quotation && isCommand(l.text)
-	case m[1] == "not connected", m[1] == "redis", m[1] == "valkey":
+	case m[1] == "not connected":
+	case m[1] == "redis", m[1] == "valkey":
+		p.product = m[1]
 	case clientPrompt.MatchString(m[1]) && isCommand(m[4]):
 		p.terminal = clientPrompt.FindStringSubmatch(m[1])[1]
 	case hostAndPort.MatchString(m[1]), isCommand(m[4]):
@@ -263,6 +273,9 @@ func (r *textReader) command(text string, p promptInfo) error {
 			}
 			text = text[:m[0]]
 		}
+	}
+	if r.sendSeveral(text, p) {
+		return nil
 	}
 	args, ok := splitArgs(text)
 	end := r.at
@@ -314,7 +327,8 @@ func (r *textReader) send(args []string, p promptInfo) {
 	}
 	c := r.clientAt(p, args)
 	r.output.raw = t.raw
-	c.last = r.repeat(Action{Addr: t.addr, Conn: c.id, Args: args, Follows: t.follows, DB: p.db, ShowsDB: p.addr != ""}, times, t.machine)
+	a := Action{Addr: t.addr, Conn: c.id, Args: args, Follows: t.follows, DB: p.db, ShowsDB: p.addr != "", product: p.product}
+	c.last = r.repeat(a, times, t.machine)
 }
 
 // maxRepeats limits the repetitions of one command.
