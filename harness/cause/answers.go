@@ -43,7 +43,7 @@ func compare(want, got []string) difference {
 	case (g == causekey.UnknownCommand || g == arity) && w != g:
 		d.class = g // nothing else about the command can be compared
 	case (w == causekey.UnknownCommand || w == arity) && w != g:
-		d.class = causekey.Instead("an answer", w)
+		d.class = causekey.Instead(anyAnswer, w)
 	case w == classText && g == classText:
 		d.state = true
 		d.class, d.header = textDifference(d.want, d.got)
@@ -67,6 +67,9 @@ func within(before []string) string {
 }
 
 const classText = "line"
+
+// anyAnswer is the class of whatever the target says to a call that the reference does not take, and emptyError that of an error without a text.
+const anyAnswer, emptyError = "an answer", "error"
 
 // arity is the class of the answer to a wrong number of arguments.
 const arity = "-ERR wrong number of arguments"
@@ -146,7 +149,7 @@ func errorClass(text string) string {
 	}
 	words := strings.Fields(safetext.Fold(text))
 	if len(words) == 0 {
-		return "error"
+		return emptyError
 	}
 	switch words[0] {
 	case "MOVED", "ASK", "CROSSSLOT", "TRYAGAIN", "WRONGTYPE", "NOSCRIPT", "LOADING", "BUSY", "READONLY":

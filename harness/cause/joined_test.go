@@ -86,3 +86,22 @@ func TestRefusedVersionInPlaceOfAnotherError(t *testing.T) {
 		t.Errorf("%q", keys)
 	}
 }
+
+func TestErrorWithoutACodeIsAnError(t *testing.T) {
+	const unknown = "-ERR unknown subcommand 'x'"
+	for _, tc := range [][3]string{
+		{unknown, "-no such subcommand", "an answer, not " + causekey.UnknownCommand},
+		{unknown, "-", "an answer, not " + causekey.UnknownCommand},
+		{"-ERR no", "-", "error, not -ERR no"},
+	} {
+		got, released := tc[1], tc[2]
+		found := parts(t, "a CLUSTER NOSUCH", tc[0], got)
+		if len(found) != 1 {
+			t.Fatalf("%s: %+v", got, found)
+		}
+		g, _ := causekey.GroupOf(found[0].Key)
+		if g.Theme != "another error code" || !strings.HasSuffix(found[0].Exact, ": "+released) {
+			t.Errorf("%s: %+v has the theme %q", got, found[0], g.Theme)
+		}
+	}
+}

@@ -93,7 +93,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 				v.Key = causekey.MissingCommand(name)
 			} else if p.reworded != "" { // released baselines have this key, which is not the exact one
 				v.Key = causekey.Reworded(p.reworded)
-			} else if joined := cmp.Or(p.joined, versionRefused(a.name, step.Text, p)); joined.Kind != "" {
+			} else if joined := cmp.Or(p.joined, versionRefused(a.name, step.Text, p), uncodedError(key, &p)); joined.Kind != "" {
 				v.Key = joined.String()
 			}
 			v.Subject, v.Want, v.Got = a.name, safetext.Cut(p.want, maxValue), safetext.Cut(p.got, maxValue)

@@ -84,3 +84,21 @@ func (p *part) missing(step *verdict.Step) string {
 	}
 	return name
 }
+
+// uncodedError returns the key of a piece in which the target gives an error without a code, if the exact key does not show that this is an error.
+// Otherwise it returns the zero key.
+func uncodedError(exact causekey.Key, p *piece) causekey.Key {
+	if code, isError := causekey.ErrorCode(errorText(p.got)); !isError || code != "" {
+		return causekey.Key{}
+	}
+	key := causekey.Parse(exact.String())
+	place, hidden := strings.CutSuffix(key.Got, anyAnswer)
+	if !hidden && lineClass(p.got) == emptyError {
+		place, hidden = strings.CutSuffix(key.Got, emptyError)
+	}
+	if !hidden || key.Want == "" {
+		return causekey.Key{}
+	}
+	key.Got = place + "-(no code)"
+	return key
+}

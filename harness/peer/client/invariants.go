@@ -98,6 +98,14 @@ func (c *Conn) denies(reply resp.Value) bool {
 // loading or a password, have error codes of their own.
 var excusable = lazyre.New(`(?i)unknown|max number of clients`)
 
+// errorCode matches the code at the start of an error.
+var errorCode = lazyre.New(`^[A-Z_]+( |$)`)
+
+// isGeneric reports whether an error has the code ERR, or none.
+func isGeneric(text []byte) bool {
+	return bytes.HasPrefix(text, []byte("ERR ")) || !errorCode.Match(text)
+}
+
 // refusedQuery is a violation that asking again does not end.
 type refusedQuery struct{ error }
 
@@ -107,7 +115,7 @@ func (r refusedQuery) Unwrap() error { return r.error }
 func (c *Conn) query(cmds ...[]string) ([]resp.Value, error) {
 	replies, err := c.Pipeline(cmds...)
 	for i, r := range replies {
-		if c.Strict && err == nil && r.IsError() && bytes.HasPrefix(r.Str, []byte("ERR ")) && !excusable.Match(r.Str) {
+		if c.Strict && err == nil && r.IsError() && isGeneric(r.Str) && !excusable.Match(r.Str) {
 			return nil, refusedQuery{broken("%s is refused: -%s", strings.Join(cmds[i][:min(2, len(cmds[i]))], " "), r.Str)}
 		}
 	}

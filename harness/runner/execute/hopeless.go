@@ -128,4 +128,4 @@ func (c *call) unexecuted(n *node) string {
 	return ""
 }
 
-var unknownCommand = lazyre.New(`(?i)^-ERR unknown (sub)?command`)
+var unknownCommand = lazyre.New(`(?i)^-(ERR )?unknown (sub)?command`)
