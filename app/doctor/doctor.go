@@ -31,17 +31,19 @@ type census struct {
 	needing, unlocks map[feature.Set]int
 	// withHook counts the cases that would run if only a topology hook were added.
 	withHook int
+	// setUps and profiles are those of the cases that need no missing feature.
+	setUps   [][]runner.SetUp
+	profiles []string
 	trials
 	// failing counts the cases by why their set-up failed.
 	failing map[string]int
 }
 
-func count(ctx context.Context, cfg runner.Config, cases []*scenario.Case, progress *Progress) census {
+// count fills in the part of a census that follows from the features.
+func count(cfg runner.Config, cases []*scenario.Case) census {
 	target, probed := cfg.Target, cfg.Probed
 	shown := probed.Server // a copy that also lacks the commands that the probe could not confirm
 	shown.Lacks |= probed.Untried & feature.Commands
-	var setUps [][]runner.SetUp // of the cases that need no missing feature
-	var profiles []string       // of the same cases
 	n := census{all: map[string]int{}, runnable: map[string]int{}, needing: map[feature.Set]int{}, unlocks: map[feature.Set]int{}}
 	for _, c := range cases {
 		if needs, err := runner.Needs(c); err != nil || !target.Capabilities().Has(needs) {
@@ -53,7 +55,7 @@ func count(ctx context.Context, cfg runner.Config, cases []*scenario.Case, progr
 		blocking := demand.Blocking(probed.Server, probed.Hook != "", target)
 		if blocking == 0 {
 			if demand.Blocking(shown, probed.Hook != "", target) == 0 {
-				setUps, profiles = append(setUps, demand.SetUps(probed, target)), append(profiles, demand.Profile)
+				n.setUps, n.profiles = append(n.setUps, demand.SetUps(probed, target)), append(n.profiles, demand.Profile)
 			}
 			continue
 		}
@@ -71,16 +73,20 @@ func count(ctx context.Context, cfg runner.Config, cases []*scenario.Case, progr
 			n.withHook++
 		}
 	}
-	n.trials = try(ctx, cfg, slices.Concat(setUps...), progress)
+	return n
+}
+
+// trySetUps completes the census with the cases whose set-ups can be built, and those whose set-ups fail.
+func (n *census) trySetUps(ctx context.Context, cfg runner.Config, progress *Progress) {
+	n.trials = try(ctx, cfg, slices.Concat(n.setUps...), progress)
 	n.failing = map[string]int{}
-	for i, own := range setUps {
+	for i, own := range n.setUps {
 		if at := slices.IndexFunc(own, func(s runner.SetUp) bool { return n.failed[s.Kind] != "" }); at >= 0 {
 			n.failing[n.failed[own[at].Kind]]++
 		} else {
-			n.runnable[profiles[i]]++
+			n.runnable[n.profiles[i]]++
 		}
 	}
-	return n
 }
 
 // Problems returns a sentence for each thing that the probe found wrong with a server as a whole. probed may be nil.
@@ -141,35 +147,27 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 	for _, line := range Problems(probed) {
 		fmt.Fprintln(w, line)
 	}
-	late, err := probed.AskWithSlots(ctx, target)
+	late, err := tryFeatures(ctx, target, probed, p)
 	if err != nil {
 		return err
 	}
-	n := count(ctx, cfg, cases, p)
-	if err := ctx.Err(); err != nil {
-		return err
-	}
+	n := count(cfg, cases)
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(tw)
-	has := feature.All &^ (probed.Lacks | probed.Untried)
-	fmt.Fprintf(tw, "It has: %s.\n", cmp.Or(has.Title(), "no feature that the probe could see at work"))
-	if untried := probed.Untried &^ (probed.Lacks | feature.Meet); untried != 0 { // a set-up that needs CLUSTER MEET has tried it
-		fmt.Fprintf(tw, "The probe saw no effect of, and does not count on: %s.\n", untried.Title())
-	}
-	if probed.Lacks != 0 {
-		fmt.Fprint(tw, "\nit lacks\tname\tblocks\tunlocks\tthe probe saw\n")
-		for f := range probed.Lacks.Each() {
-			fmt.Fprintf(tw, "%s\t%s\t%d\t%d\t%s\n", f.Title(), f, n.needing[f], n.unlocks[f], probed.Evidence[f])
-		}
-		fmt.Fprint(tw, "\nblocks: cases that need the feature. unlocks: cases that would run if it alone were added.\n")
-	}
+	writeFeatures(tw, probed, &n)
 	for _, note := range notes(target, probed, &n) {
 		fmt.Fprintln(tw, note)
 	}
+	if err := tw.Flush(); err != nil { // the set-ups may take minutes
+		return err
+	}
+	n.trySetUps(ctx, cfg, p)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	p.Stage("trying TLS")
-	writeTLS(ctx, tw, target)
+	writeTLS(ctx, w, target)
 	p.Stage("trying virtual time")
-	writeClock(ctx, tw, cfg)
+	writeClock(ctx, w, cfg)
 	writeSetUps(tw, &n)
 	fmt.Fprint(tw, "\nprofile\tcases\tcan run\n")
 	for _, name := range profile.Names() {
@@ -207,6 +205,9 @@ func notes(target oracle.Driver, probed *runner.Probed, n *census) (out []string
 	}
 	if probed.Missing != 0 {
 		out = append(out, "Set-up and the checks between steps do without "+probed.Missing.String()+".")
+	}
+	if probed.ServesLate {
+		out = append(out, "A new node answers PING before it serves keys, so slotdiff waits for each.")
 	}
 	if probed.Slowdown > 1 {
 		out = append(out, SlowNote(probed.Slowdown))

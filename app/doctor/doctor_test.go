@@ -6,10 +6,12 @@ import (
 	"context"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
@@ -91,7 +93,7 @@ func TestTakesNoFeatureForGranted(t *testing.T) {
 		t.Error(got)
 	}
 	server := feature.Server{Untried: feature.ACL | feature.Scripts}
-	lacks, err := server.AskWithSlots(t.Context(), faketest.New(map[string]string{"EVAL RETURN 6*7 0": ":42\r\n"}))
+	lacks, err := server.AskWithSlots(t.Context(), faketest.New(map[string]string{"EVAL RETURN 6*7 0": ":42\r\n"}), func(feature.Set) {})
 	if lacks != feature.ACL || server.Lacks != lacks || server.Untried&(feature.ACL|feature.Scripts) != 0 || err != nil {
 		t.Errorf("it lacks %q and %q, and %q is untried: %v", lacks, server.Lacks, server.Untried, err)
 	}
@@ -112,5 +114,32 @@ func TestNamesSlowdownForASlowServer(t *testing.T) {
 		if got := examineSlow(t, answers, factor); named.MatchString(got) != helps || strings.Contains(got, "--slowdown") != helps {
 			t.Errorf("%d times slower: %s", factor, got)
 		}
+	}
+}
+
+func TestServerThatOnlyReadsHasGet(t *testing.T) {
+	const unknown = "-ERR unknown command\r\n"
+	target := faketest.New(map[string]string{"SET {SLOTDIFF}PROBE SLOTDIFF_VALUE": unknown})
+	probed := &runner.Probed{Server: feature.Server{Lacks: feature.All &^ feature.Data, StartsFull: true}}
+	var lines []string
+	progress := NewProgress(func(line string) { lines = append(lines, line) })
+	_, err := tryFeatures(t.Context(), target, probed, progress)
+	progress.Stop()
+	var out strings.Builder
+	writeFeatures(&out, probed, &census{})
+	if err != nil || !strings.Contains(out.String(), "It has: GET.") || !slices.Contains(lines, "saw no effect of data commands") {
+		t.Errorf("%v\n%q\n%s", err, lines, &out)
+	}
+}
+
+// Without CLUSTER MYID and CLUSTER NODES, a node has an id that slotdiff has made up.
+func TestBlamesNoNodeForAMadeUpID(t *testing.T) {
+	const unknown = "-ERR unknown subcommand\r\n"
+	target := faketest.New(map[string]string{"CLUSTER NODES": unknown, "CLUSTER MYID": unknown})
+	probed := &runner.Probed{Server: feature.Server{Lacks: feature.Bus, StartsFull: true, Missing: client.NoClusterNodes | client.NoClusterMyID}}
+	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na CLUSTER ADDSLOTSRANGE 0 16383\n----\n+OK\n\na GET k\n----\n$-1\n")
+	setUp := runner.DemandOf(c).SetUps(probed, target)[0]
+	if why := setUp.Try(t.Context(), runner.Config{Target: target, Probed: probed}); why != "CLUSTER NODES is refused" {
+		t.Errorf("the set-up fails with %q", why)
 	}
 }

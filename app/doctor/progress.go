@@ -50,6 +50,14 @@ func (p *Progress) Stage(text string) {
 	p.timer.Reset(heartbeat)
 }
 
+// Found prints a result, and stays in the stage.
+func (p *Progress) Found(text string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.say(text)
+	p.timer.Reset(heartbeat)
+}
+
 func (p *Progress) step() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -1,10 +1,10 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
@@ -34,7 +34,7 @@ func (bed *testbed) buildWithPeers(ctx context.Context, t *cmdgen.Topology) erro
 			return sideError{s, err}
 		}
 	}
-	serves := func(v resp.Value) bool { return !strings.HasPrefix(string(v.Str), "CLUSTERDOWN") }
+	serves := func(v resp.Value) bool { return !client.NotReady(v) }
 	for _, s := range bed.sides {
 		for _, read := range []string{"GET", "EXISTS"} { // an immature server may answer one of them without routing it
 			if err := s.await(ctx, "the cluster to be up", serves, read, t.Groups[cmdgen.PlaceOwned][0].Tag); err != nil {
@@ -67,6 +67,7 @@ func (bed *testbed) startCluster(ctx context.Context, s *side, t *cmdgen.Topolog
 		} else {
 			s.peers = append(s.peers, n)
 		}
+		server.AwaitStart(ctx, n)
 		id, err := idOf(ctx, n, s.missing|server.Late)
 		if err != nil {
 			return err
@@ -94,9 +95,7 @@ func idOf(ctx context.Context, n oracle.Node, missing client.Missing) (string, e
 		return c.Text("CLUSTER", "MYID")
 	case missing&client.NoClusterNodes == 0:
 		if text, err := c.Text("CLUSTER", "NODES"); err == nil {
-			if self, err := client.ReadNodes(text); err == nil {
-				return self.ID, nil
-			}
+			return cmp.Or(client.OwnID(text, n.Addr().Port()), nodeID(n.Name())), nil
 		}
 	}
 	return nodeID(n.Name()), nil

@@ -55,6 +55,7 @@ func newTestbed(opts Options) *testbed {
 		if r := p.Reference; r != nil {
 			bed.alike, bed.sides[oracleSide].missing = true, r.Missing
 			bed.server.Lacks, bed.server.Refused = p.Lacks|r.Lacks, slices.Concat(p.Refused, r.Refused)
+			bed.server.ServesLate = p.ServesLate || r.ServesLate
 		}
 	}
 	return bed

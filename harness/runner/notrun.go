@@ -47,6 +47,7 @@ func (p *Probed) common() feature.Server {
 	out := p.Server
 	if p.Reference != nil {
 		out.Lacks, out.StartsFull = out.Lacks|p.Reference.Lacks, out.StartsFull || p.Reference.StartsFull
+		out.ServesLate = out.ServesLate || p.Reference.ServesLate
 	}
 	return out
 }

@@ -77,6 +77,9 @@ type Server struct {
 	Managed bool
 	// Slow delays every assignment of slots, and Unsteady refuses the first one on some of its nodes.
 	Slow, Unsteady bool
+	// Elects is for how many milliseconds after its start the server refuses keys and CLUSTER NODES, while CLUSTER INFO says that it is up.
+	// No seed has that flaw.
+	Elects int
 	// Regressed gives ECHO a wrong answer. No seed has that flaw.
 	Regressed bool
 	// FirstCrash, if set, is a file that the first server to crash creates. That crash has another name than all later ones.
@@ -125,6 +128,8 @@ type proxy struct {
 	wrong    bool // in this start
 	requests atomic.Int64
 	frozen   sync.RWMutex
+	// elected is when the refusals of [Server].Elects end.
+	elected time.Time
 
 	slow, inMulti, assigned, operated, locked, contradicts atomic.Bool
 
@@ -161,6 +166,7 @@ func (s Server) Serve(conf string) {
 			break
 		}
 	}
+	p.elected = time.Now().Add(time.Duration(p.Elects) * time.Millisecond)
 	if p.Kind != "no-bus" { // without a bus, the probe of every run waits for four seconds
 		listen(directive(text, "cluster-port", port+10000), p.relayBus)
 	}

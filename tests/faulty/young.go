@@ -70,6 +70,10 @@ func (p *proxy) answer(words []string) string {
 	}
 	switch {
 	case p.Managed && is("CLUSTER MYID"): // its hook cannot assign an id
+	case p.Elects > 0 && is("CLUSTER INFO"):
+		return "$18\r\ncluster_state:ok\r\n"
+	case time.Now().Before(p.elected) && is("GET", "SET", "APPEND", "CLUSTER"):
+		return "-CLUSTERDOWN no leader yet"
 	case is(p.Crashes):
 		p.crash()
 	case p.inMulti.Load() && !is("PING", "ECHO", "EXEC", "DISCARD"):

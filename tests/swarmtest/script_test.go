@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
 // A script exits with 1 on Redis, and with 0 without the step that has the bug. The rows mostly wait, so several run at once.
@@ -120,5 +121,34 @@ func TestPageAndScriptOfAServerWithFlags(t *testing.T) {
 	cmd.Env, cmd.Stdin = append(os.Environ(), "TMPDIR="+t.TempDir()), bytes.NewReader(show.Script(steps, v, s, 1))
 	if out, _ := cmd.CombinedOutput(); !bytes.Contains(out, []byte("BUG: master has ended")) {
 		t.Errorf("%v\n%s", cmd.ProcessState, out)
+	}
+}
+
+// The server says that its cluster is up long before it serves keys, and only then can APPEND crash it.
+func TestScriptWaitsForAnElection(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("python3"); err != nil {
+		oracletest.Unavailable(t, err)
+	}
+	mock := setuptest.Build(t, t.TempDir(), "../mock")
+	spec := faulty.Server{Dir: t.TempDir(), Elects: 1500, Fixed: true, OwnBus: true, Crashes: "APPEND"}.Spec(mock)
+	opened, err := gate.OpenSides(t.Context(), gate.Servers{Oracle: "recorded", Target: spec})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer opened.Close()
+	server, err := shellquote.Split(strings.TrimPrefix(spec, "cmd:"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps := parse(t, "nodes master\nmaster/c do APPEND {b}k v\n")
+	for _, late := range []bool{false, true} { // the probe may have missed a short election
+		s := &drive.Server{Driver: opened.Target}
+		s.ServesLate = late
+		cmd := exec.CommandContext(t.Context(), "python3", append([]string{"-"}, server...)...)
+		cmd.Env, cmd.Stdin = append(os.Environ(), "TMPDIR="+t.TempDir()), bytes.NewReader(show.Script(steps, &record.Violation{Check: record.Crash}, s, 1))
+		if out, _ := cmd.CombinedOutput(); !bytes.Contains(out, []byte("BUG: master has ended")) {
+			t.Errorf("late=%v: %v\n%s", late, cmd.ProcessState, out)
+		}
 	}
 }

@@ -26,6 +26,7 @@ func (o *operator) launch(ctx context.Context, m *member, s *Server, inherit str
 	if err != nil {
 		return startFailure(inherit != "", err)
 	}
+	s.AwaitStart(ctx, n)
 	var old oracle.Node
 	o.locked(func() { old, m.node, m.server = m.node, n, s })
 	if old != nil {

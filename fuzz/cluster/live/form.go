@@ -64,7 +64,7 @@ func (o *operator) build(ctx context.Context) error {
 	o.mu.Unlock()
 	err := o.builder.Build(ctx, t)
 	if failed, ok := errors.AsType[*topology.Error](err); ok {
-		return record.Violated(record.Forms, failed.Cause, "%s", failed.Detail)
+		return record.Violated(record.Forms, failed.StoredCause(), "%s", failed.Detail)
 	} else if err != nil {
 		return record.Violated(record.Forms, "a node stops answering while the cluster is formed", "%v", err)
 	}

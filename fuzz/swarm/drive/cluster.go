@@ -89,6 +89,7 @@ func (c *cluster) form(reference *Server) error {
 			return n.startFailure(err)
 		}
 		c.nodes = append(c.nodes, n)
+		n.server.AwaitStart(c.ctx, n.Node)
 		if err := n.identify(); err != nil {
 			return err
 		}
@@ -98,12 +99,13 @@ func (c *cluster) form(reference *Server) error {
 		return declinedError{err}
 	} else if err != nil {
 		failed, _ := errors.AsType[*topology.Error](err)
-		return record.Violated(record.Converges, "the cluster does not form: "+cmp.Or(failed, &topology.Error{Cause: "a node fails"}).Cause, "%v", err)
+		return record.Violated(record.Converges, "the cluster does not form: "+cmp.Or(failed, &topology.Error{Cause: "a node fails"}).StoredCause(),
+			"%v", err)
 	}
 	// A new master refuses keys for two seconds, and polling with GET is cheaper than settle.
 	if _, err := c.poll(c.patience, func() (bool, error) {
 		reply, err := c.nodes[0].do("GET", trace.Counter)
-		return !reply.IsError(), err
+		return !client.NotReady(reply), err
 	}); err != nil {
 		return err
 	}
@@ -128,11 +130,7 @@ func (n *node) identify() error {
 		return nil
 	}
 	reply, err := n.do("CLUSTER", "NODES")
-	for _, l := range client.NodeLines(client.Listing(reply)) {
-		if l.Has("myself") {
-			n.id = l.ID
-		}
-	}
+	n.id = cmp.Or(client.OwnID(client.Listing(reply), n.Addr().Port()), n.id)
 	return err
 }
 

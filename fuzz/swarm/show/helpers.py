@@ -21,6 +21,7 @@ IDS: Dict[str, str] = {}
 CLIENTS: Dict[str, "Client"] = {}
 FILES: Dict[str, str] = {}
 BEGUN = threading.Event()
+NOT_READY = re.compile(r"(?i)\b(CLUSTERDOWN|LOADING|TRYAGAIN|MASTERDOWN)\b|leader|not ready")
 
 
 class Client:
@@ -109,7 +110,17 @@ def conf_word(path: str) -> str:
     return path if re.fullmatch(r"[\w/.-]+", path) else f'"{path}"'
 
 
-def start(node: str) -> None:
+def refusal(node: str) -> str:
+    """Returns the error by which a node shows that it is not ready, or an empty string."""
+    reply = str(ask(node, "GET", "{b}acknowledged"))
+    return reply if reply.startswith("-") and NOT_READY.search(reply) else ""
+
+
+def is_ready() -> bool:
+    return not any(refusal(node) or "state:fail" in ask(node, "CLUSTER", "INFO") for node in NODES)
+
+
+def start(node: str, late: bool = False) -> None:
     free = (p for p in random.sample(range(11000, 21000), 100) if not listens(p) and not listens(p + 10000))
     port = PORTS.setdefault(node, next(free))
     os.makedirs(node, exist_ok=True)
@@ -125,19 +136,21 @@ def start(node: str) -> None:
     with open(f"{node}/log", "ab") as log:
         NODES[node] = subprocess.Popen(command, cwd=node, stdout=log, stderr=log)
     assert until(lambda: listens(port) and ask(node, "PING") == "PONG"), f"{node} does not start"
+    if late:
+        until(lambda: not (error := refusal(node)) or "slot not served" in error)
     if node not in IDS:
         for other in IDS:
             ask(node, "CLUSTER", "MEET", "127.0.0.1", PORTS[other])
         IDS[node] = ask(node, "CLUSTER", "MYID")
 
 
-def serve(node: str, first: int, last: int) -> None:
-    start(node)
+def serve(node: str, first: int, last: int, late: bool = False) -> None:
+    start(node, late)
     ask(node, "CLUSTER", "ADDSLOTS", *range(first, last + 1))
 
 
-def replicate(node: str, master: str) -> None:
-    start(node)
+def replicate(node: str, master: str, late: bool = False) -> None:
+    start(node, late)
     assert until(lambda: ask(node, "CLUSTER", "REPLICATE", IDS[master]) == "OK"), f"{node} does not meet {master}"
     until(lambda: info(node, "master_link_status") == "up")
     ask(master, "FLUSHALL")
@@ -145,7 +158,7 @@ def replicate(node: str, master: str) -> None:
 
 
 def begin(*actors: str) -> None:
-    assert until(lambda: all("state:ok" in text for text in everywhere("CLUSTER", "INFO"))), "the cluster does not form"
+    assert until(lambda: is_ready()), "the cluster does not form"
     for actor in actors:
         client(actor)
     BEGUN.set()
@@ -275,7 +288,7 @@ def is_settled() -> bool:
     views = [sorted((r[0], r[1], r[2][1]) for r in ranges) for ranges in everywhere("CLUSTER", "SLOTS")]
     offsets = {node: info(node, "master_repl_offset") for node in NODES}
     linked = all(info(r, "master_link_status") == "up" and offsets[r] == offsets[m] for r, m in masters().items())
-    return linked and views.count(views[0]) == len(views) and all("state:ok" in text for text in everywhere("CLUSTER", "INFO"))
+    return linked and views.count(views[0]) == len(views) and is_ready()
 
 
 def settle() -> None:

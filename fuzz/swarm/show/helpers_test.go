@@ -2,7 +2,10 @@ package show
 
 import (
 	"slices"
+	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/peer/client"
 )
 
 func TestScriptGetsOnlyWhatItUses(t *testing.T) {
@@ -12,5 +15,11 @@ func TestScriptGetsOnlyWhatItUses(t *testing.T) {
 	}
 	if got := importsOf("os.sync(); here.x", "import os\nimport re\nfrom typing import Any"); got != "import os\nfrom typing import Any" {
 		t.Errorf("imports %q", got)
+	}
+}
+
+func TestScriptHasTheRuleForAReadyNode(t *testing.T) {
+	if want := `NOT_READY = re.compile(r"` + client.NotReadyPattern + `")`; !strings.Contains(helpers, want) {
+		t.Errorf("helpers.py lacks %s", want)
 	}
 }

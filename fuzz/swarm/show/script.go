@@ -88,12 +88,16 @@ func (p *program) form() {
 	if slices.Contains(p.trace.Start, [2]string{"aclfile", trace.ACLFile}) {
 		p.add("FILES[%q] = %q", trace.ACLFile, drive.Users)
 	}
+	late := ""
+	if p.server.ServesLate {
+		late = ", late=True"
+	}
 	for _, shard := range p.trace.Shards() {
-		p.add("serve(%q, %d, %d)", shard.Master, shard.First, shard.Last)
+		p.add("serve(%q, %d, %d%s)", shard.Master, shard.First, shard.Last, late)
 	}
 	for _, n := range p.trace.Nodes {
 		if n.Master() != "" {
-			p.add("replicate(%q, %q)", n, n.Master())
+			p.add("replicate(%q, %q%s)", n, n.Master(), late)
 		}
 	}
 	var actors []string

@@ -94,6 +94,7 @@ func (p *prober) askPair(ctx context.Context, refusal string) {
 		p.untried(Meet)
 	} else {
 		defer func() { _ = second.Stop() }() // the driver's Close reports what is left
+		p.found.AwaitStart(ctx, second)
 		if p.askMeet(ctx, second) && !failover {
 			failover = p.failsOver(ctx, second)
 		}

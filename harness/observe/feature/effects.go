@@ -11,7 +11,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
-	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/slot"
@@ -22,10 +21,11 @@ import (
 // it counts such a feature as present, and its cases say what is wrong.
 
 // AskWithSlots tries the features on a node that has every slot. Afterwards, Untried has all whose effect was not seen. It returns those
-// that turn out to be missing, which the probe cannot tell if the server routes even the commands that it does not have.
-func (s *Server) AskWithSlots(ctx context.Context, d oracle.Driver) (_ Set, err error) {
+// that turn out to be missing, which the probe cannot tell if the server routes even the commands that it does not have. known is called
+// with each feature that was tried, once s has the result.
+func (s *Server) AskWithSlots(ctx context.Context, d oracle.Driver, known func(Set)) (_ Set, err error) {
 	ctx = slowdown.With(ctx, s.Slowdown)
-	p := &prober{driver: d, found: Server{prepare: s.prepare}, spec: oracle.NodeSpec{Name: "probe", Shared: true}}
+	p := &prober{driver: d, found: Server{prepare: s.prepare, ServesLate: s.ServesLate}, spec: oracle.NodeSpec{Name: "probe", Shared: true}}
 	if p.node, err = d.Start(patient(ctx), p.spec); err != nil { // the set-ups report it
 		s.Untried |= Commands &^ s.Lacks
 		return 0, ctx.Err()
@@ -52,31 +52,39 @@ func (s *Server) AskWithSlots(ctx context.Context, d oracle.Driver) (_ Set, err 
 		if s.Untried &^= e.of; !seen {
 			s.Untried |= e.of &^ s.Lacks
 		}
+		known(e.of)
 	}
 	return p.found.Lacks, p.node.Stop()
 }
 
-// serveKeys gives the node every slot if it needs that, and waits until it is up.
+// WithEffects returns the features that [Server.AskWithSlots] tries.
+func WithEffects() (features Set) {
+	for _, e := range effects {
+		features |= e.of
+	}
+	return features
+}
+
+// serveKeys gives the node every slot if it needs that, and waits until it is ready.
 func (p *prober) serveKeys(ctx context.Context, s *Server) {
-	if s.StartsFull || s.prepare == nil && s.Lacks.Has(Admin) {
+	needsSlots := !s.StartsFull && s.prepare == nil
+	if needsSlots && s.Lacks.Has(Admin) {
 		return
 	}
 	add := []string{"CLUSTER", "ADDSLOTS"}
 	for i := range slot.Count {
 		add = append(add, strconv.Itoa(i))
 	}
-	for left := adminRetries; left >= 0 && s.prepare == nil; left-- {
+	for left := adminRetries; left >= 0 && needsSlots; left-- {
 		if reply, _ := p.try(patient(ctx), add...); !reply.IsError() {
 			break
 		}
 	}
-	defer slowdown.BeginWait(ctx, "a node to serve the slots that it was given")()
-	tick := time.Tick(50 * time.Millisecond)
-	for end := clock.In(slowdown.Limit(ctx, meetTimeout)); !end.Passed() && ctx.Err() == nil; <-tick {
-		if reply, _ := p.try(ctx, "GET", key); !reply.IsError() || !routed.Match(reply.Str) {
-			return
-		}
-	}
+	client.AwaitReady(ctx, func() bool {
+		reply, _ := p.try(ctx, "GET", key)
+		s.AnswersGet = s.AnswersGet || reply.Nil
+		return client.NotReady(reply)
+	})
 }
 
 // trial is a conversation with a node, on one connection.
@@ -88,6 +96,7 @@ type trial struct {
 }
 
 func (t *trial) do(args ...string) (reply resp.Value) {
+	defer awaitReply(t.ctx, args)()
 	if t.conn == nil && t.err == nil {
 		t.conn, t.err = client.Dial(t.ctx, t.node.Addr(), slowdown.Limit(t.ctx, probeTimeout))
 	}
@@ -162,6 +171,7 @@ var effects = []struct {
 		if !t.shows(key, "SUBSCRIBE", key) || t.apart("PUBLISH", key, value).Int == 0 {
 			return false
 		}
+		defer slowdown.BeginWait(t.ctx, "a published message")()
 		message, err := t.conn.Read(t.conn.Timeout)
 		return err == nil && strings.Contains(resp.Text(message), value)
 	}},

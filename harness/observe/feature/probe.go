@@ -40,6 +40,10 @@ type Server struct {
 	Refused []string
 	// StartsFull is set if a new node serves every slot. A new Redis node serves none.
 	StartsFull bool
+	// ServesLate is set if a new node answers PING before it is ready. See [client.Starting].
+	ServesLate bool
+	// AnswersGet is set if a node has answered GET as it should for a key that does not exist.
+	AnswersGet bool
 	// Dialect is that of the node's answer on the bus.
 	Dialect bus.Dialect
 	// MigratesSlots is set if the server has Valkey's atomic migration, CLUSTER MIGRATESLOTS.
@@ -141,10 +145,16 @@ func (p *prober) probe(ctx context.Context) (*Server, error) {
 	p.node = n
 	given := slowdown.Factor(ctx)
 	ctx = p.measure(ctx)
+	if p.found.prepare == nil { // otherwise the node may be waiting for the hook
+		p.found.ServesLate = p.awaitStart(ctx)
+	}
 	p.found.StartsFull = p.servesEverySlot(ctx)
 	early := p.refusedEarly(ctx)
 	if err := p.prepare(ctx); err != nil {
 		return nil, errors.Join(err, p.node.Stop())
+	}
+	if p.found.prepare != nil {
+		p.awaitStart(ctx)
 	}
 	p.ask(ctx)
 	p.found.Late = early &^ p.found.Missing
@@ -152,6 +162,31 @@ func (p *prober) probe(ctx context.Context) (*Server, error) {
 	p.found.Untried &^= p.found.Lacks
 	p.crashed = client.Ended(p.node) != nil
 	return &p.found, errors.Join(p.node.Stop(), ctx.Err())
+}
+
+// awaitStart waits for a node that is not ready yet, so that its refusals are not taken for missing features. It reports whether waiting has helped.
+func (p *prober) awaitStart(ctx context.Context) bool {
+	late, ready := client.AwaitReady(ctx, func() bool { return client.Starting(p.asker(ctx)) })
+	if !ready {
+		_, refusal := p.try(ctx, "GET", client.CheckKey)
+		p.problem("It does not become ready: after %v, GET still answers %s.", slowdown.Limit(ctx, client.ReadyWithin), refusal)
+	}
+	return late && ready
+}
+
+// asker returns [prober.try] without the refusal.
+func (p *prober) asker(ctx context.Context) client.Ask {
+	return func(args ...string) resp.Value {
+		reply, _ := p.try(ctx, args...)
+		return reply
+	}
+}
+
+// AwaitStart waits until a new node of the server is ready. It sends nothing to a server that is ready at once, whose counters cases compare.
+func (s *Server) AwaitStart(ctx context.Context, n oracle.Node) {
+	if s.ServesLate {
+		client.AwaitStart(ctx, n.Addr())
+	}
 }
 
 // refusedEarly returns the queries of the harness that a node refuses while it waits for its first topology.
@@ -174,8 +209,9 @@ func (p *prober) refusedEarly(ctx context.Context) (refused client.Missing) {
 	return refused
 }
 
-// prepare gives the node its first topology, if the caller has a way to.
+// prepare waits until a new node is ready, and gives it its first topology if the caller has a way to.
 func (p *prober) prepare(ctx context.Context) error {
+	p.found.AwaitStart(ctx, p.node)
 	if p.found.prepare == nil {
 		return nil
 	}
@@ -372,7 +408,7 @@ func (p *prober) tryOn(ctx context.Context, n oracle.Node, args ...string) (repl
 		p.turn <- struct{}{}
 		defer func() { <-p.turn }()
 	}
-	defer slowdown.BeginWait(ctx, "the reply to "+strings.Join(args[:min(2, len(args))], " "))()
+	defer awaitReply(ctx, args)()
 	c, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, probeTimeout))
 	if err == nil {
 		defer c.Close()
@@ -399,6 +435,11 @@ func (p *prober) tryOn(ctx context.Context, n oracle.Node, args ...string) (repl
 	default:
 		return reply, "it closed the connection or sent a malformed reply"
 	}
+}
+
+// awaitReply names the wait for the reply to a command, until end is called.
+func awaitReply(ctx context.Context, args []string) (end func()) {
+	return slowdown.BeginWait(ctx, "the reply to "+strings.Join(args[:min(2, len(args))], " "))
 }
 
 // askNodesConf checks that the node took its id from the seeded file.

@@ -154,7 +154,7 @@ func TestRedisShowsEveryEffect(t *testing.T) {
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	s := probe(t, redis)
-	if _, err := s.AskWithSlots(t.Context(), redis); err != nil || s.Lacks != 0 || s.Untried&^Meet != 0 {
+	if _, err := s.AskWithSlots(t.Context(), redis, func(Set) {}); err != nil || s.Lacks != 0 || s.Untried&^Meet != 0 {
 		t.Errorf("it lacks %q, and %q is untried: %v", s.Lacks, s.Untried, err)
 	}
 }

@@ -44,6 +44,7 @@ func (p *prober) check(ctx context.Context, without client.Missing) (all []*clie
 		return nil // the cases report a crash
 	}
 	defer c.Close()
+	defer slowdown.BeginWait(ctx, "the replies to the check after each step")()
 	c.Serial = true
 	_, _, err = c.Check(p.found.Missing | p.found.Fatal | without)
 	for _, err := range failure.OfCheck(err) {
@@ -141,6 +142,7 @@ func (p *prober) askPipeline(ctx context.Context) {
 		return // the cases report a crash
 	}
 	defer c.Close()
+	defer slowdown.BeginWait(ctx, "the replies to a pipeline")()
 	replies, err := c.Pipeline(pipeline...)
 	pongs, misplaced := 0, false
 	for i, reply := range replies {

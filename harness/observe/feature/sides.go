@@ -69,13 +69,16 @@ func Of(ctx context.Context, d oracle.Driver) (*Server, error) {
 // Forget makes [Of] probe a server again.
 func Forget(ctx context.Context, d oracle.Driver) { sidesIn(ctx).found.Delete(d) }
 
-// Start starts a node that is to be asked about itself. If its server has a hook, it gets a topology first.
+// Start starts a node that is to be asked about itself, and waits until it is ready. If its server has a hook, it gets a topology first.
 func Start(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error) {
 	n, err := d.Start(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
 	p := &prober{node: n, found: Server{prepare: firstTopology(ctx, d)}}
+	if stored, probed := sidesIn(ctx).found.Load(d); probed {
+		p.found.ServesLate = stored.(Server).ServesLate
+	}
 	if err := p.prepare(ctx); err != nil {
 		return nil, errors.Join(err, n.Stop())
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"unicode"
+
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // madeUp is the name of a command, and of a subcommand, that no server has.
@@ -63,16 +65,17 @@ func (p *prober) askUnknown(ctx context.Context) {
 	}
 }
 
-// isUnknown reports whether the server refuses a command as one that it does not have.
-func (p *prober) isUnknown(ctx context.Context, args ...string) (refusal string, unknown bool) {
-	reply, refusal := p.try(ctx, args...)
-	return refusal, reply.IsError() && p.found.NoCommand(args[0], []string{"-" + string(reply.Str)})
+// isUnknown reports whether a reply refuses a command as one that the server does not have.
+func (p *prober) isUnknown(command string, reply resp.Value) bool {
+	return reply.IsError() && p.found.NoCommand(command, []string{"-" + string(reply.Str)})
 }
 
 // askData finds a server that has no keys at all, such as one that is only a bus so far.
 func (p *prober) askData(ctx context.Context) {
-	refusal, noGet := p.isUnknown(ctx, "GET", "slotdiff:probe")
-	if _, noDel := p.isUnknown(ctx, "DEL", "slotdiff:probe"); noGet && noDel {
+	get, refusal := p.try(ctx, "GET", "slotdiff:probe")
+	del, _ := p.try(ctx, "DEL", "slotdiff:probe")
+	p.found.AnswersGet = get.Nil
+	if p.isUnknown("GET", get) && p.isUnknown("DEL", del) {
 		p.lacks(Data, "GET slotdiff:probe: "+refusal)
 	}
 }

@@ -161,6 +161,12 @@ func (m *member) doSlots(subcommand string, slots slot.Set) error {
 
 func number(n uint16) string { return strconv.Itoa(int(n)) }
 
+// These are the causes for a node that shows no view of itself.
+const (
+	unlisted   = "CLUSTER NODES does not list the node itself"
+	unanswered = "CLUSTER NODES is refused"
+)
+
 // look returns the node's view and its own entry in it. A new replica cannot show them while it loads its master's data.
 func (m *member) look(ctx context.Context) (v Topology, self *Node, err error) {
 	if m.alone && len(m.seen) == 1 {
@@ -174,8 +180,10 @@ func (m *member) look(ctx context.Context) (v Topology, self *Node, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	const unlisted = "CLUSTER NODES does not list the node itself"
 	detail := fmt.Sprintf("node %s: %+.200q", m.Name, reply.Str)
+	if reply.IsError() { // the node's id may be one that slotdiff has made up for want of this reply
+		return nil, nil, &Error{Cause: unanswered, Detail: detail, Former: unlisted}
+	}
 	for line := range strings.Lines(client.Listing(reply)) {
 		if why := client.UnreadableColumn(line); why != "" && strings.Contains(line, "myself") {
 			return nil, nil, &Error{Cause: "CLUSTER NODES cannot be read: " + why, Detail: detail, Former: unlisted}

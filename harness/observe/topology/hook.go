@@ -56,6 +56,7 @@ func (h *Hook) run(ctx context.Context, t Topology, m *Migration) (string, error
 	if err != nil {
 		return "", err
 	}
+	defer slowdown.BeginWait(ctx, "the topology hook")()
 	limit := slowdown.Limit(ctx, hookTimeout)
 	running, cancel := clock.WithTimeout(ctx, limit)
 	defer cancel()

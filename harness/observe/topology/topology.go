@@ -90,6 +90,14 @@ func (e *Error) Error() string {
 	return e.Cause + ": " + e.Detail
 }
 
+// StoredCause is the cause under which fuzzers store the failure. Their findings have one name only, so it is the one that they have always had.
+func (e *Error) StoredCause() string {
+	if e.Cause == unanswered {
+		return e.Former
+	}
+	return e.Cause
+}
+
 // Summary is for transcripts: "a=0-8191 p=8192-16383 r->p".
 func (t Topology) Summary() string {
 	var text []byte

@@ -274,3 +274,17 @@ func Listing(reply resp.Value) string {
 	}
 	return string(reply.Str)
 }
+
+// OwnID returns the id under which a node lists itself in CLUSTER NODES, or "". A server without the flag myself is found by its port.
+func OwnID(listing string, port uint16) (id string) {
+	suffix := ":" + strconv.Itoa(int(port))
+	for _, l := range NodeLines(listing) {
+		if l.Has("myself") {
+			return l.ID
+		}
+		if addr, _, _ := strings.Cut(l.Address, "@"); strings.HasSuffix(addr, suffix) {
+			id = l.ID
+		}
+	}
+	return id
+}

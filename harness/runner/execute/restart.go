@@ -136,7 +136,7 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 		if err := f.node.logIn(c); err != nil {
 			return "", err
 		}
-		return nodeID(c, f.node.missing)
+		return f.node.askID(c, f.node.missing)
 	})
 	switch {
 	case err != nil:

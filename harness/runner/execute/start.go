@@ -129,7 +129,7 @@ func (s *side) standalone(ctx context.Context, n *node) (Output, error) {
 	if err != nil {
 		return Output{}, err
 	}
-	if id, _ := nodeID(c, n.missing); id != "" && n.driver.Identity().How != oracle.Bundled { // without cluster mode, the query should fail
+	if id, _ := n.askID(c, n.missing); id != "" && n.driver.Identity().How != oracle.Bundled { // without cluster mode, the query should fail
 		return n.unlessUnsupported("a start without cluster mode", errors.ErrUnsupported)
 	}
 	n.missing |= client.NoClusterMyID | client.NoClusterNodes | client.NoSaveConfig
@@ -153,9 +153,14 @@ func crashAtStart(ctx context.Context, node string, err error) error {
 	return err
 }
 
-// greet learns the id of a node that has just started. If the case takes snapshots, it also reads the node's initial values, so that a snapshot can
-// show how they have changed.
+// greet waits until a node that has just started is ready, and learns its id. If the case takes snapshots, it also reads the node's initial values,
+// so that a snapshot can show how they have changed.
 func (s *side) greet(ctx context.Context, n *node) error {
+	if server := s.serverOf(n.driver); server.ServesLate {
+		s.budget.pause() // the time does not count against the case
+		server.AwaitStart(ctx, n.live)
+		s.budget.resume()
+	}
 	if err := s.learnID(ctx, n); err != nil || !s.snapshots || s.server.Lacks&plan.SnapshotNeeds != 0 || s.server.AvoidsQueries() {
 		return err
 	}
@@ -172,7 +177,7 @@ func (s *side) learnID(ctx context.Context, n *node) error {
 	if err != nil {
 		return err
 	}
-	id, err := nodeID(c, n.missing|s.serverOf(n.driver).Late)
+	id, err := n.askID(c, n.missing|s.serverOf(n.driver).Late)
 	if err != nil {
 		return fmt.Errorf("node %s: CLUSTER MYID: %w", n.name, err)
 	}
@@ -187,8 +192,8 @@ func (s *side) learnID(ctx context.Context, n *node) error {
 	return nil
 }
 
-// nodeID asks a server for its id in a way that it understands. The id is empty if the server does not say.
-func nodeID(c *client.Conn, missing client.Missing) (string, error) {
+// askID asks a server for its id in a way that it understands. The id is empty if the server does not say.
+func (n *node) askID(c *client.Conn, missing client.Missing) (string, error) {
 	if missing&client.NoClusterMyID == 0 {
 		return c.Text("CLUSTER", "MYID")
 	}
@@ -196,12 +201,7 @@ func nodeID(c *client.Conn, missing client.Missing) (string, error) {
 		return "", nil
 	}
 	reply, err := c.Do("CLUSTER", "NODES")
-	for _, l := range client.NodeLines(client.Listing(reply)) {
-		if l.Has("myself") {
-			return l.ID, nil
-		}
-	}
-	return "", err
+	return client.OwnID(client.Listing(reply), n.live.Addr().Port()), err
 }
 
 // identity returns how the other actors know the node. Its bus address is that of its relay, if it has one.
