@@ -42,6 +42,9 @@ func execute(ctx context.Context, r *opened, f Fuzzer) (_ *campaign.Summary, err
 	if env.ReferenceKind == refkind.OtherBuild { // between two builds, a feature that only the target lacks is a regression
 		f.Features |= env.Server.Lacks &^ env.Reference.Lacks
 	}
+	if narrowed, ok := eng.(campaign.Narrowed); ok {
+		f.Features &= narrowed.Features()
+	}
 	opts.Lacks = env.Lacking(f.Features)
 	if unmade == nil {
 		if f.Adjust != nil {

@@ -35,7 +35,7 @@ neither is fuzzed as one node that owns every slot.`,
 			f.IntVar(&opts.Commands, "batch", commands.DefaultCommands, "commands per episode")
 			f.Var(f.Lookup("batch").Value, "commands", "") // an earlier manual shows this name
 			hide(f, "commands")
-			f.StringSliceVar(&opts.Only, "only", nil, "run only these commands or command groups, such as stream")
+			f.StringSliceVar(&opts.Only, "only", nil, "test and report only these commands or groups, such as stream")
 			f.IntVar(&opts.Large, "large", commands.DefaultLarge, "use sizes around 2^16 and 2^20 in one of `N` episodes (0: never)")
 			f.BoolVar(&opts.Lockstep, "lockstep", false, "send one command at a time")
 		},

@@ -155,6 +155,12 @@ type Lacking interface {
 	Lacks() []Lack
 }
 
+// Narrowed is implemented by an engine that the user may confine to a part of the server.
+type Narrowed interface {
+	// Features returns those of that part. The lack of another one is not reported.
+	Features() feature.Set
+}
+
 // Counting is implemented by an engine whose episodes use consecutive seeds, starting at the campaign's, in place of [EpisodeSeed].
 type Counting interface{ CountsSeeds() }
 

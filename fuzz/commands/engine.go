@@ -47,7 +47,7 @@ type Options struct {
 	Window int
 	// Commands is the number of commands in an episode. Zero means DefaultCommands.
 	Commands int
-	// Only names the commands to run, or their groups in COMMAND DOCS ("stream"). Of the others, only the routing is compared.
+	// Only names the commands to run, or their groups in COMMAND DOCS ("stream"). Differences in the others are only counted.
 	// If it is nil, all commands run. A name that streams would not execute is an error of the first episode.
 	Only []string
 	// Large makes one in every Large episodes use values, argument counts or replies around 2^16 or 2^20. Zero means none.
@@ -85,6 +85,8 @@ type Engine struct {
 	acceptedHits map[string]uint64
 	// bugHits counts the differences that a bug of the oracle excuses, by the bug's name.
 	bugHits map[string]uint64
+	// unnamed counts what the current episode has found and leaves out, because Options.Only does not name it.
+	unnamed int
 	// lastSent returns what the nodes received last. It is nil if there is nothing that a failure could be blamed on.
 	lastSent func() (*cmdgen.Topology, []cmdgen.Op)
 	// underway counts the commands that the current episode has compared.
@@ -150,6 +152,10 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 		}
 		err = ctx.Err()
 	}
+	if e.unnamed > 0 {
+		stats.Facts.Add(outcome.Unnamed, e.unnamed)
+		e.unnamed = 0
+	}
 	stats.Restarts, stats.Accepted, stats.Bugs = e.bed.restarts-restarts, e.acceptedHits, e.bugHits
 	found, e.queued = e.queued, nil
 	return stats, found, err
@@ -194,6 +200,10 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 	}
 	shrunk := 0
 	for _, d := range ep.seen {
+		reported, replayErr := e.reportsInStream(ctx, ep, d)
+		if err = cmp.Or(err, replayErr); !reported {
+			continue
+		}
 		earlier := len(e.queued)
 		hasTime := ctx.Err() == nil && e.opts.ShrinkBudget > 0
 		mayShrink := shrunk < maxShrunk && err == nil && hasTime

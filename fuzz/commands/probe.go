@@ -54,7 +54,7 @@ func (e *Engine) prepare(ctx context.Context) error {
 		return fmt.Errorf("%w; use --without config to leave the configuration alone", err)
 	}
 	for _, d := range disputed {
-		if e.referenceKind() == refkind.OtherBuild {
+		if e.referenceKind() == refkind.OtherBuild && e.reports(cmdgen.Texts("CONFIG", "SET")) {
 			e.queueSetting(t, d[0], d[1])
 		}
 	}
@@ -70,6 +70,10 @@ func (e *Engine) prepare(ctx context.Context) error {
 	}
 	if line := e.leftOut(differing); line != "" {
 		e.opts.Progress(line)
+	}
+	e.missing = slices.DeleteFunc(e.missing, func(m missingCommand) bool { return !e.reports(cmdgen.Texts(strings.Fields(m.name)...)) })
+	for range (e.bed.server.Lacks & Features &^ e.Features()).Each() {
+		e.unnamed++
 	}
 	e.target = sup
 	return nil
@@ -272,7 +276,10 @@ func (e *Engine) tryOnTarget(ctx context.Context, t *cmdgen.Topology, args []str
 	if err != nil {
 		return reply, false, err
 	}
-	if e.queue(t, ops, d, 0, true); !d.differs() {
+	if e.reportsProbed(d, ops...) {
+		e.queue(t, ops, d, 0, true)
+	}
+	if !d.differs() {
 		e.stopFailed()
 	}
 	return reply, false, e.reuse(ctx, t, nil)

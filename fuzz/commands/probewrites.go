@@ -72,15 +72,17 @@ func (e *Engine) findFailures(ctx context.Context, t *cmdgen.Topology, data []cm
 		case err != nil:
 			return nil, err
 		case d != nil && d.slow(): // another try would cost as much
-			e.queue(t, append(ops, d.after...), d, 0, len(batch) == 1)
+			if e.reportsProbed(d, slices.Concat(batch...)...) {
+				e.queue(t, append(ops, d.after...), d, 0, len(batch) == 1)
+			}
 			return []cmdgen.Call{{Failed: true}}, nil
 		case d != nil && len(batch) > 1:
 			size = len(batch) / 2
 			continue
 		case d == nil:
 			size *= 2
-		case e.notes[d.cause()] == "" && !e.accepted(d): // the case is short, and shrinking each would delay the first episode
-			e.queue(t, append(ops, d.after...), d, 0, true)
+		case e.notes[d.cause()] == "" && e.reportsProbed(d, batch[0]...) && !e.accepted(d):
+			e.queue(t, append(ops, d.after...), d, 0, true) // the case is short, and shrinking each would delay the first episode
 		}
 		for _, try := range batch {
 			calls = append(calls, cmdgen.Call{Argv: try[len(try)-1].Argv, Failed: d != nil})
@@ -111,7 +113,7 @@ func (e *Engine) probeData(ctx context.Context, t *cmdgen.Topology, home *cmdgen
 				data = append(data, write)
 				break
 			}
-			if !e.accepted(d) {
+			if e.reportsProbed(d, append([]cmdgen.Op{write}, d.after...)...) && !e.accepted(d) {
 				e.queue(t, append([]cmdgen.Op{write}, d.after...), d, 0, true)
 			}
 			if d.after != nil && !sup.Unread[d.id] {

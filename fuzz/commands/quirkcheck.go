@@ -22,6 +22,8 @@ const quirkCheckEvery = 16
 // Its name is that of a row of the table of bugs.
 type quirkCheck struct {
 	name string
+	// of is the command that has the bug.
+	of string
 	// commands are sent in one write. The keys k and l are in different slots of the node.
 	commands func(k, l string) [][]string
 	// faulty reports whether the replies show the bug.
@@ -29,19 +31,19 @@ type quirkCheck struct {
 }
 
 var quirkChecks = []quirkCheck{
-	{"pfmerge-without-sources", func(k, l string) [][]string {
+	{"pfmerge-without-sources", "PFMERGE", func(k, l string) [][]string {
 		return [][]string{{"MULTI"}, {"PFMERGE", k}, {"SET", l, "1"}, {"EXEC"}, {"CLUSTER", "COUNTKEYSINSLOT", itoa16(slot.Of([]byte(k)))}}
 	}, func(r []resp.Value, _ string) bool { return len(r) != 5 || r[4].Int != 1 }},
-	{bugs.SortStaleErrno, func(k, l string) [][]string {
+	{bugs.SortStaleErrno, "SORT_RO", func(k, l string) [][]string {
 		return [][]string{{"RPUSH", k, "1.5", "0.5"}, {"XRANGE", l, "99999999999999999999", "+"}, {"SORT_RO", k}}
 	}, func(r []resp.Value, _ string) bool { return len(r) != 3 || r[2].IsError() }},
-	{"auth-behind-unwritten-reply", func(string, string) [][]string {
+	{"auth-behind-unwritten-reply", "AUTH", func(string, string) [][]string {
 		return [][]string{{"PING"}, {"AUTH", "nobody", "x"}, {"PING"}}
 	}, func(r []resp.Value, _ string) bool { return len(r) != 3 }},
-	{"set-get-hash-ill-formed", func(k, _ string) [][]string {
+	{"set-get-hash-ill-formed", "SET", func(k, _ string) [][]string {
 		return [][]string{{"SET", k, "v"}, {"SET", k, "w", "IFDEQ", "x", "GET"}}
 	}, func(r []resp.Value, _ string) bool { return len(r) != 2 }},
-	{"hsetex-field-twice", func(k, _ string) [][]string {
+	{"hsetex-field-twice", "HSETEX", func(k, _ string) [][]string {
 		return [][]string{{"HSETEX", k, "PX", "100000000", "FIELDS", "2", "f", "1", "f", strings.Repeat("x", 65)}, {"HLEN", k}}
 	}, func(r []resp.Value, _ string) bool { return len(r) != 2 || r[1].Int != 1 }},
 }
@@ -74,7 +76,7 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 				return tokens, ctx.Err()
 			case wrong && side == oracleSide:
 				tokens = append(tokens, "quirk:"+h.name)
-			case wrong && own && !slices.ContainsFunc(replies, isNotExecuted):
+			case wrong && own && !slices.ContainsFunc(replies, isNotExecuted) && e.reports(cmdgen.Texts(h.of)):
 				var ops []cmdgen.Op
 				for _, c := range commands {
 					ops = append(ops, cmdgen.Op{Argv: cmdgen.Texts(c...)})
