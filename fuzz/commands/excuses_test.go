@@ -31,6 +31,8 @@ type scene struct {
 	stop int
 	// lack, if not empty, excuses that the target has no scripts. The stream is then longer, and every script is the site.
 	lack outcome.Outcome
+	// only is [Options].Only. If it is set, the stream is longer, and every SET is the site.
+	only []string
 }
 
 const (
@@ -54,6 +56,7 @@ var scenes = map[string]scene{
 	"before-stop":      {site: 1, stop: 2},
 	"accepted-lack":    {lack: outcome.AcceptedLack},
 	"both-lack":        {lack: outcome.ReferenceLacks},
+	"unnamed":          {only: []string{"get"}},
 }
 
 func TestExcuses(t *testing.T) {
@@ -82,6 +85,7 @@ func (s scene) build(stream map[int]string, fault excusetest.Fault, hasOldCrash 
 			stop()
 		}
 		fault, isSite := fault, line == stream[s.site] || s.lack != "" && strings.HasPrefix(line, "EVAL")
+		isSite = isSite || s.only != nil && strings.HasPrefix(line, "SET ")
 		if isSite && s.once && struck.Swap(true) {
 			fault = ""
 		}
@@ -131,6 +135,9 @@ func runScene(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) 
 			env := campaign.Env{ReferenceKind: opts.Triage.ReferenceKind}
 			opts.Lacks = excusetest.Lacking(t, &env, kind, feature.Scripts, s.lack)
 			e.target.Lacks, e.opts.Commands = env.Server.Lacks|e.bed.server.Lacks, windowsWithScripts
+		}
+		if s.only != nil {
+			e.target.Lacks, e.opts.Only, e.opts.Commands = e.bed.server.Lacks, s.only, windowsWithScripts
 		}
 		seeded.Engine = e
 		sum, err := campaign.Run(ctx, &seeded, opts)

@@ -164,31 +164,6 @@ func (p *prober) probe(ctx context.Context) (*Server, error) {
 	return &p.found, errors.Join(p.node.Stop(), ctx.Err())
 }
 
-// awaitStart waits for a node that is not ready yet, so that its refusals are not taken for missing features. It reports whether waiting has helped.
-func (p *prober) awaitStart(ctx context.Context) bool {
-	late, ready := client.AwaitReady(ctx, func() bool { return client.Starting(p.asker(ctx)) })
-	if !ready {
-		_, refusal := p.try(ctx, "GET", client.CheckKey)
-		p.problem("It does not become ready: after %v, GET still answers %s.", slowdown.Limit(ctx, client.ReadyWithin), refusal)
-	}
-	return late && ready
-}
-
-// asker returns [prober.try] without the refusal.
-func (p *prober) asker(ctx context.Context) client.Ask {
-	return func(args ...string) resp.Value {
-		reply, _ := p.try(ctx, args...)
-		return reply
-	}
-}
-
-// AwaitStart waits until a new node of the server is ready. It sends nothing to a server that is ready at once, whose counters cases compare.
-func (s *Server) AwaitStart(ctx context.Context, n oracle.Node) {
-	if s.ServesLate {
-		client.AwaitStart(ctx, n.Addr())
-	}
-}
-
 // refusedEarly returns the queries of the harness that a node refuses while it waits for its first topology.
 func (p *prober) refusedEarly(ctx context.Context) (refused client.Missing) {
 	if p.found.prepare == nil {
