@@ -30,10 +30,11 @@ func TestFindingsOfFuzzCommands(t *testing.T) {
 	for name, row := range map[string]struct {
 		reference, target faulty.Server
 		step              string
+		only              []string
 	}{
-		"only in a pipeline": {faulty.Server{}, faulty.Server{Piped: "STRLEN"}, " window\n"},
-		"lost directive":     {faulty.Server{}, lost, "CONFIG SET hash-max-listpack-entries"},
-		"gained directive":   {lost, faulty.Server{}, "CONFIG SET hash-max-listpack-entries"},
+		"only in a pipeline": {faulty.Server{}, faulty.Server{Piped: "STRLEN"}, " window\n", []string{"append", "strlen"}},
+		"lost directive":     {faulty.Server{}, lost, "CONFIG SET hash-max-listpack-entries", nil},
+		"gained directive":   {lost, faulty.Server{}, "CONFIG SET hash-max-listpack-entries", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name == "gained directive" {
@@ -41,7 +42,7 @@ func TestFindingsOfFuzzCommands(t *testing.T) {
 			}
 			t.Parallel()
 			p := open(t, row.reference, row.target)
-			e := commands.New(commands.Options{Oracle: p.Oracle, Target: p.Target, ReferenceKind: refkind.OtherBuild, Commands: 1500, Only: []string{"append", "strlen"}})
+			e := commands.New(commands.Options{Oracle: p.Oracle, Target: p.Target, ReferenceKind: refkind.OtherBuild, Commands: 1500, Only: row.only})
 			_, found, err := setuptest.CloseAtEnd(t, e).Episode(t.Context(), 1)
 			if err != nil || len(found) == 0 {
 				t.Fatalf("%d candidates, %v", len(found), err)
