@@ -60,7 +60,7 @@ func linkFrom(dir, file string) string {
 
 // leftOut returns a line for each thing that the campaign has skipped without failing for it.
 func (s *Summary) leftOut() (lines []string) {
-	if n := s.Totals.Facts[outcome.Unnamed]; n > 0 {
+	if n := s.Totals.Facts[outcome.Skipped]; n > 0 {
 		lines = append(lines, fmt.Sprintf("differences in commands that --only does not name: %d", n))
 	}
 	if s.Bugs != nil && s.Bugs.Undecided > 0 {

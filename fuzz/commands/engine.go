@@ -153,7 +153,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 		err = ctx.Err()
 	}
 	if e.unnamed > 0 {
-		stats.Facts.Add(outcome.Unnamed, e.unnamed)
+		stats.Facts.Add(outcome.Skipped, e.unnamed)
 		e.unnamed = 0
 	}
 	stats.Restarts, stats.Accepted, stats.Bugs = e.bed.restarts-restarts, e.acceptedHits, e.bugHits

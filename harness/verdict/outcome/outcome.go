@@ -63,7 +63,6 @@ const (
 	Overridden       Outcome = "override"
 	Unavailable      Outcome = "unavailable"
 	Skipped          Outcome = "skipped"
-	Unnamed          Outcome = "not-named"
 	TooSlow          Outcome = "too-slow"
 	NotSent          Outcome = "packet-not-sent"
 	AfterFailure     Outcome = "after-failure"
@@ -266,11 +265,6 @@ var rules = []Rule{
 		Outcome: Skipped, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
 		Reason:  "a baseline or a flag says so",
 		Meaning: "A baseline or a flag leaves it out.",
-	},
-	{
-		Outcome: Unnamed, Word: WordNotCompared, Kind: KindNotCompared,
-		Reason:  "--only does not name the command",
-		Meaning: "With fuzz commands --only, another command differs or is missing. Crashes, hangs and broken invariants are still reported.",
 	},
 	{
 		Outcome: TooSlow, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
