@@ -26,10 +26,12 @@ const scheduleFile = "repro.schedule"
 func (r Record) Schedule(defined *pflag.FlagSet) (file string, flags []Flag, ok bool) {
 	words, err := shellquote.Split(r.Command)
 	at := slices.Index(words, "--replay")
-	if at < 0 && filepath.Base(r.File) == scheduleFile {
+	isSchedule := func(word string) bool { return filepath.Base(word) == scheduleFile }
+	if at < 0 && r.File != "" && (isSchedule(r.File) || slices.ContainsFunc(words, isSchedule)) {
 		flags, _, err = r.Flags(defined)
-		return r.File, flags, err == nil
+		return filepath.Join(filepath.Dir(r.File), scheduleFile), flags, err == nil
 	}
+	// The command of a control, or of a stored finding, names the fuzzer instead.
 	if err != nil || at < 2 || at+1 == len(words) || words[at-2] != "fuzz" || words[at-1] != "cluster" || r.File == "" {
 		return "", nil, false
 	}

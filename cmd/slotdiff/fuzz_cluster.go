@@ -177,6 +177,9 @@ func (c *clusterFuzz) adjust(env campaign.Env, opts *campaign.Options) {
 		}
 	}
 	c.engine.Replay = func(path string) string {
-		return evidence.CommandLine(append([]string{"fuzz", "cluster", "--replay", path}, words...)...)
+		if c.cmd.opt.Servers.Control { // replay has no such flag
+			return evidence.CommandLine(append([]string{"fuzz", "cluster", "--replay", path}, words...)...)
+		}
+		return evidence.CommandLine(append([]string{"replay", path}, words...)...)
 	}
 }

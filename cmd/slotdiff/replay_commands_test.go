@@ -37,7 +37,7 @@ const changesEncoding = `set -- "$@" --hash-max-listpack-entries 0; `
 type printed struct{ source, dir, command string }
 
 // replayLine captures a replay command in the terminal or on a page.
-var replayLine = regexp.MustCompile(`(?m)^(?:.*\breplay(?: the first)?:? +)?(slotdiff (?:replay|fuzz cluster --replay) .*)$`)
+var replayLine = regexp.MustCompile(`(?m)^(?:.*\breplay(?: the first)?:? +)?(slotdiff replay .*)$`)
 
 // ofCollection matches the command for a bug of --bugs in a summary.
 var ofCollection = regexp.MustCompile(`slotdiff replay [^ "]*\bbugs/[^"]*`)
