@@ -57,7 +57,7 @@ type Hints struct {
 
 // Find collects what [Hints.Fill] needs. The hints are usable even with an error, which says why they know nothing about changed code.
 func Find(ctx context.Context, r Run) (h Hints, err error) {
-	if h.failures = failuresOf(r); h.failures == nil || ctx.Err() != nil {
+	if h.failures = failuresOf(r); h.failures == nil {
 		return h, nil
 	}
 	var packages map[string]string
@@ -70,8 +70,8 @@ func Find(ctx context.Context, r Run) (h Hints, err error) {
 	for _, f := range h.failures {
 		f.about = counterparts.locations(f)
 	}
-	if r.Budget <= 0 {
-		return h, nil
+	if r.Budget <= 0 || ctx.Err() != nil {
+		return h, ctx.Err()
 	}
 	m, err := openMeter(ctx, r, packages)
 	if m == nil {
