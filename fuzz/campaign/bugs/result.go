@@ -31,8 +31,10 @@ func (r *Result) Shows() bool { return r != nil && r.seen.Shows() }
 // IsGone reports whether enough runs have passed to rule the bug out.
 func (r *Result) IsGone() bool { return r.seen.Present == tracker.No }
 
-// IsUntested reports whether no run has counted. It is false for a nil result.
-func (r *Result) IsUntested() bool { return r != nil && r.seen.Runs == 0 }
+// IsUntested reports whether no run has counted, or other failures have left too few. It is false for a nil result.
+func (r *Result) IsUntested() bool {
+	return r != nil && (r.seen.Runs == 0 || r.isHiddenByOtherFailure())
+}
 
 func (r *Result) isHiddenByOtherFailure() bool {
 	return r.seen.Present == tracker.Unknown && r.seen.Other != nil

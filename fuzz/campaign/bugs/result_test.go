@@ -64,3 +64,18 @@ func TestWhatARegressionTestMissesOfARareRace(t *testing.T) {
 		}
 	}
 }
+
+func TestReplayThatAnotherFailureCutsShortIsUntested(t *testing.T) {
+	for _, row := range []struct {
+		seen tracker.Result
+		want bool
+	}{
+		{tracker.Result{Present: tracker.Unknown}, true},
+		{tracker.Result{Present: tracker.Unknown, Runs: 2, Other: new(tracker.Bug)}, true},
+		{tracker.Result{Present: tracker.No, Runs: 5, Other: new(tracker.Bug)}, false},
+	} {
+		if got := (&Result{seen: row.seen}).IsUntested(); got != row.want {
+			t.Errorf("%+v: untested is %v", row.seen, got)
+		}
+	}
+}
