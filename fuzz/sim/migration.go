@@ -441,11 +441,26 @@ func (s *Sim) claimedElsewhere(h *host, n uint16) bool {
 // unsettled returns an error while a migration is running, or its keys are about to be trimmed.
 func (s *Sim) unsettled() error {
 	for _, h := range s.hosts {
-		if len(s.written) > 0 && h.running() && h.migrator != nil && !h.core.Replica() && (h.migrator.m.Active() > 0 || h.migrator.m.AnyTrim()) {
+		if len(s.written) == 0 || !h.running() || h.migrator == nil || h.core.Replica() {
+			continue
+		}
+		if m := h.migrator.m; m.Active() > 0 && !s.awaitsOperator(m) || m.AnyTrim() {
 			return fmt.Errorf("%s is still migrating slots", h.name())
 		}
 	}
 	return nil
+}
+
+// awaitsOperator reports whether an import cannot begin, because a move that was broken off has left a slot of its source open. As in Redis, the
+// import is retried until an operator closes that slot, and no event does.
+func (s *Sim) awaitsOperator(m *asm.Manager) bool {
+	if !m.Importing() || m.Accepts() {
+		return false
+	}
+	task := m.Tasks()[0]
+	return task.Retries > 0 && slices.ContainsFunc(s.hosts, func(h *host) bool {
+		return h.running() && h.core.ID() == task.Source && h.core.Resharding()
+	})
 }
 
 // checkKeys compares the keys of the migrated slots with the acknowledged writes, once all nodes agree on the owners.

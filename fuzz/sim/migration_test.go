@@ -76,3 +76,21 @@ func faultAt(t *testing.T, at Host, state asm.State, fault Op, begin *Import) {
 		t.Errorf("only %d writes were made", n)
 	}
 }
+
+// The crash breaks the move off, which leaves slots of n1 open. n1 then rightly refuses every import.
+func TestImportFromASourceWithAnOpenSlotIsNoFailure(t *testing.T) {
+	s, err := New(Setup{Seed: 1, Nodes: 3, Masters: 3, Timeout: 1000}, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, op := range []Op{
+		&Crash{Host: 2, Point: BeforePersist}, &Move{Lo: 6239, Hi: 6279, To: 2}, &Import{Lo: 9034, Hi: 9094, To: 0}, &Converge{120_000},
+	} {
+		if err := s.Apply(op); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !s.awaitsOperator(s.hosts[0].migrator.m) {
+		t.Error("the import has not been refused")
+	}
+}
