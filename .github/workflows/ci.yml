@@ -17,9 +17,3 @@ jobs:
     uses: ./.github/workflows/script.yml
     with:
       command: .ci/run
-  # Lint and the API check need to run only once.
-  newer-go:
-    uses: ./.github/workflows/script.yml
-    with:
-      go: "1.27"
-      command: go vet -tags slow ./... && go test -tags slow -timeout 30m ./...

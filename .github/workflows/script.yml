@@ -7,9 +7,6 @@ on:
       command:
         type: string
         required: true
-      go:
-        type: string
-        default: "1.26"
 
 jobs:
   script:
@@ -26,7 +23,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: ${{ inputs.go }}
+          go-version: "1.27"
       # Ubuntu's apt names no Debian mirror, so the one of Debian's own image is used.
       - name: Find a Debian mirror
         run: |

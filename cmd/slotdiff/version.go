@@ -10,7 +10,7 @@ import (
 // sourceVersion is the version of a build from sources that have no git history, as in the GitHub Action. Such a build sets it with -ldflags -X.
 var sourceVersion string
 
-// versionText says which source this program was built from, by which Go and for which platform: "v1.2.0 (0123456789ab) go1.26.0 linux/amd64". Only a
+// versionText says which source this program was built from, by which Go and for which platform: "v1.2.0 (0123456789ab) go1.27.0 linux/amd64". Only a
 // build in a git repository has the commit; an installed module has just its version.
 func versionText(info *debug.BuildInfo) string {
 	version, commit := cmp.Or(sourceVersion, "devel"), ""
