@@ -122,6 +122,6 @@ func (e *Engine) oomRefuses(c *client.Conn, cmd *table.Command, flags table.Flag
 	if e.oom && e.clients.Buffers(c).Args > max(e.settings.MaxMemory/stats.CollectPart, 1<<20) {
 		e.stats.Heap.Invalidate() // the command itself may have filled the memory, so measure again for the next one
 	}
-	e.clients.FlushPushes(c) // notifications of evicted keys come before the reply
+	e.clients.PushBeforeReply(c) // notifications of evicted keys come before the reply
 	return e.oom && (flags&table.DenyOOM != 0 || cmd == cmdExec && c.QueueFlags&table.DenyOOM != 0)
 }

@@ -27,7 +27,7 @@ func (e *Engine) infoPersistence(add func(string, any)) {
 		return "ok"
 	}
 	add("rdb_changes_since_last_save", e.propagation.Changes)
-	add("rdb_bgsave_in_progress", cstr.BoolInt(e.persistence.saves.running || e.downstream.SendsSnapshot()))
+	add("rdb_bgsave_in_progress", cstr.BoolInt(e.saving() || e.downstream.SendsSnapshot()))
 	add("rdb_last_save_time", e.persistence.saves.last)
 	add("rdb_last_bgsave_status", status(e.persistence.saves.failed))
 	add("rdb_last_bgsave_time_sec", e.persistence.saves.lastSeconds())

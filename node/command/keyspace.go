@@ -32,7 +32,7 @@ func flush(e *Engine, c *client.Conn) {
 	}
 	async := len(c.Argv) == 2 && table.IsOption(c.Argv[1], "async") || len(c.Argv) == 1 && e.settings.LazyFreeLazyUserFlush
 	if !async && !c.Has(client.DenyBlocking) { // Redis blocks the client while a thread frees memory, so pushes come first
-		e.clients.FlushPushes(c)
+		e.clients.PushBeforeReply(c)
 	}
 	c.OK()
 }

@@ -89,6 +89,13 @@ func (r *Registry) FlushPushes(c *Conn) {
 	}
 }
 
+// PushBeforeReply is [Registry.FlushPushes] for the middle of a command. The pushes stay held back if the reply is going to be discarded.
+func (r *Registry) PushBeforeReply(c *Conn) {
+	if !c.Has(ReplyOff | ReplySkip) {
+		r.FlushPushes(c)
+	}
+}
+
 // Aside runs f, which may execute other clients' commands, in the middle of a command. Meanwhile the current client is hidden from the
 // driver, and pushes to it are held until after its reply.
 func (r *Registry) Aside(f func()) {

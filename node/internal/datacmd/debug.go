@@ -7,7 +7,6 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/listpack"
-	"github.com/slotdiff/slotdiff/node/rdb"
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
@@ -50,8 +49,7 @@ func (ks *Keyspace) DebugObject(c *client.Conn) {
 		c.Err(noSuchKey)
 		return
 	}
-	encoder := rdb.NewEncoder()
-	encoder.Limits = *ks.DB.Limits
+	encoder := ks.Encoder()
 	// A dump adds a type byte before the value, and a version and checksum after it.
 	length := len(encoder.AppendDump(nil, o)) - 11
 	text := fmt.Sprintf("Value at:%p refcount:1 encoding:%s serializedlength:%d lru:%d lru_seconds_idle:%d",

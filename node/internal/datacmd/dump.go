@@ -19,7 +19,7 @@ func (ks *Keyspace) Encoder() *rdb.Encoder {
 	if ks.encoder == nil {
 		ks.encoder = rdb.NewEncoder()
 	}
-	ks.encoder.Limits = *ks.DB.Limits
+	ks.encoder.Limits, ks.encoder.Compress = *ks.DB.Limits, ks.Settings.RDBCompression
 	return ks.encoder
 }
 
