@@ -250,9 +250,25 @@ func reportGroup(r *matrix.Row) string {
 var mark, modesMark = lazyre.New(`\{\{[^}]+\}\}`), lazyre.New(`\{\{modes (\S+)\}\}`)
 
 // modeColumns returns the arguments of a "columns" step. Column A is the given situation, such as "own+resp3+plain". Each further column, up to Z, is the
-// same situation after the call that sets one mode of the connection (see [modesOf]).
+// same situation after the call that sets one mode of the connection (see [modesOf]). The last columns meet the pairs: they have all modes of CLIENT
+// at once, alone and before each other mode.
 func modeColumns(situation string, both [2]tables) string {
 	modes := slices.Compact(slices.Sorted(slices.Values(slices.Concat(both[0].modes, both[1].modes))))
+	var ofClient, others []string
+	for _, mode := range modes {
+		if strings.HasPrefix(mode, "CLIENT ") {
+			ofClient = append(ofClient, mode)
+		} else {
+			others = append(others, mode)
+		}
+	}
+	if len(ofClient) > 0 {
+		all := strings.Join(ofClient, "+after ")
+		modes = append(modes, all)
+		for _, mode := range others {
+			modes = append(modes, all+"+after "+mode)
+		}
+	}
 	words := []string{"A=" + situation}
 	for i, mode := range modes[:min(len(modes), 'Z'-'A')] {
 		words = append(words, strconv.Quote(fmt.Sprintf("%c=%s+after %s", 'B'+i, situation, mode)))

@@ -39,6 +39,7 @@ const (
 	Debug
 	Meet
 	Data
+	Inline
 	// TLS is probed only on request; see [ProbeTLS].
 	TLS
 
@@ -120,6 +121,7 @@ var table = []info{
 		name: "data", title: "data commands",
 		commands: strings.Fields("GET SET DEL EXISTS MGET MSET INCR APPEND EXPIRE HSET LPUSH RPUSH SADD ZADD XADD BLPOP"),
 	},
+	{name: "inline", title: "inline commands"},
 	{name: "tls", title: "TLS"},
 }
 

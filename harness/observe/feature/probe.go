@@ -338,6 +338,7 @@ func (p *prober) ask(ctx context.Context) {
 	p.askAdmin(ctx) // late, because it changes the node
 	p.askUnknown(ctx)
 	p.askData(ctx)
+	p.askInline(ctx)
 	p.noteBrokenWithKey(ctx)
 	p.askPair(ctx, failover)
 	for i, row := range slices.Backward(table) {

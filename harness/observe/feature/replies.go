@@ -160,3 +160,27 @@ func (p *prober) askPipeline(ctx context.Context) {
 	}
 	p.found.Missing |= client.NoPipelines
 }
+
+// askInline sends PING as a line of text, which needs no quotes: the cases judge the rest.
+func (p *prober) askInline(ctx context.Context) {
+	c, err := client.Dial(ctx, p.node.Addr(), slowdown.Limit(ctx, probeTimeout))
+	if err != nil {
+		p.untried(Inline)
+		return
+	}
+	defer c.Close()
+	defer slowdown.BeginWait(ctx, "the reply to an inline command")()
+	usual, err := c.Do("PING")
+	if err != nil {
+		p.untried(Inline)
+		return
+	}
+	c.Inline = true
+	if reply, err := c.Do("PING"); err == nil && reply.Kind == usual.Kind {
+		return
+	}
+	if register.Health(ctx, p.node) == nil {
+		p.lacks(Inline, "it does not answer PING as a line of text")
+	}
+	p.untried(Inline)
+}

@@ -14,10 +14,12 @@ import (
 	"net/netip"
 	"os"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/tcpreset"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -32,6 +34,8 @@ type Conn struct {
 	Timeout time.Duration
 	// Serial makes Pipeline wait for each reply before it sends the next command, for a server that mixes up the replies to a pipeline.
 	Serial bool
+	// Inline sends each command as a line of text, as a person does with telnet.
+	Inline bool
 	// Strict makes it a broken invariant that the server refuses a query of Check for no reason that its state gives.
 	Strict bool
 	// Restricted says that the user may have been denied commands. Check then leaves out the invariants whose queries get NOPERM.
@@ -198,9 +202,26 @@ func (c *Conn) value() (resp.Value, error) {
 	return v, err
 }
 
+// plainWord matches the words that need no quotes in an inline command. A line that begins with * is RESP.
+var plainWord = lazyre.New(`^[\w{}.:-]+$`)
+
+// Append appends a command to b, in the form in which the connection sends it.
+func (c *Conn) Append(b []byte, command []string) []byte {
+	if !c.Inline {
+		return resp.AppendCommandStrings(b, command...)
+	}
+	words := slices.Clone(command)
+	for i, word := range words {
+		if !plainWord.MatchString(word) {
+			words[i] = resp.Quote([]byte(word))
+		}
+	}
+	return append(b, strings.Join(words, " ")+"\r\n"...)
+}
+
 // Do sends one command and reads its reply.
 func (c *Conn) Do(args ...string) (resp.Value, error) {
-	if err := c.Write(resp.AppendCommandStrings(nil, args...)); err != nil {
+	if err := c.Write(c.Append(nil, args)); err != nil {
 		return resp.Value{}, err
 	}
 	return c.value()
@@ -225,7 +246,7 @@ func (c *Conn) Pipeline(cmds ...[]string) ([]resp.Value, error) {
 	}
 	var b []byte
 	for _, cmd := range cmds {
-		b = resp.AppendCommandStrings(b, cmd...)
+		b = c.Append(b, cmd)
 	}
 	if err := c.Write(b); err != nil {
 		return nil, err

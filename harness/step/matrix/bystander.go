@@ -73,8 +73,9 @@ func (c *Cell) split(answer string) (call []string, others [2][]string) {
 
 // Blame returns the first command whose replies differ in two answers of the cell, and those replies.
 func (c *Cell) Blame(wanted, given string) (command string, want, got []string) {
-	if m := c.Column.mode(); m != nil {
-		return m.blame(c.Row.Command(), Lines(wanted), Lines(given))
+	if c.Column.has(anyMode) {
+		want, got = Lines(wanted), Lines(given)
+		return c.Column.suspect(want, got).blame(c.Row.Command(), want, got)
 	}
 	if c.readsBack() {
 		return c.blameReadBack(Lines(wanted), Lines(given))

@@ -70,6 +70,13 @@ type Helper struct {
 	Reply   string
 }
 
+func commandsOf(helpers []Helper) (commands [][]string) {
+	for _, h := range helpers {
+		commands = append(commands, h.Command)
+	}
+	return commands
+}
+
 var askingHelper = Helper{[]string{"ASKING"}, "+OK"}
 
 // values has the commands that create a key of each type. A collection has one member, so that no reply depends on an order or on chance.
@@ -140,10 +147,10 @@ func (c *Cell) Greeting() (out []Helper) {
 	if c.Column.has(readOnly) {
 		out = append(out, Helper{[]string{"READONLY"}, "+OK"})
 	}
-	if c.Column.After != nil {
-		out = append(out, Helper{Command: c.Column.After})
+	for _, command := range c.Column.After {
+		out = append(out, Helper{Command: command})
 	}
-	if m := c.Column.mode(); m != nil {
+	for _, m := range c.Column.modes() {
 		out = append(out, m.enter)
 	}
 	return out

@@ -15,8 +15,8 @@ type Column struct {
 
 	tag, lastTag string // the hash tags of the keys, and of the last of several
 	modifiers    modifiers
-	// After is a command that each connection sends first. The name has it as a modifier: "own+after CLIENT NO-TOUCH ON".
-	After []string
+	// After has the commands that each connection sends first. The name has each as a modifier: "own+after CLIENT NO-TOUCH ON".
+	After [][]string
 }
 
 const ownTag, otherOwnTag = "{b}", "{c}"
@@ -46,6 +46,7 @@ const (
 	subscribed  // SUBSCRIBE,
 	tracking    // CLIENT TRACKING ON,
 	silent      // or CLIENT REPLY OFF
+	inline      // each command is a line of text
 	// The others are for [Live] rows.
 	expired  // the keys have expired, and are not deleted yet
 	paused   // writes are paused until the call has returned or waits
@@ -61,7 +62,7 @@ const (
 
 var modifierNames = []string{
 	"keys", "first-key", "asking", "readonly", "resp3", "multi", "script", "beside", "plain", "options",
-	"monitoring", "subscribed", "tracking", "silent",
+	"monitoring", "subscribed", "tracking", "silent", "inline",
 	"expired", "paused", "flushing", "follow", "counts", "stream", "topology", "large",
 }
 
@@ -87,7 +88,7 @@ func ParseColumns(words []string) ([]*Column, error) {
 		c.tag, c.lastTag = tags[0], tags[1]
 		for _, part := range parts[1:] {
 			if command, is := strings.CutPrefix(part, "after "); is {
-				c.After = strings.Split(command, " ")
+				c.After = append(c.After, strings.Split(command, " "))
 				continue
 			}
 			if !slices.Contains(modifierNames, part) {
@@ -95,8 +96,8 @@ func ParseColumns(words []string) ([]*Column, error) {
 			}
 			c.modifiers |= 1 << slices.Index(modifierNames, part)
 		}
-		if c.has(anyMode) && (c.mode() == nil || c.has(inMulti|inScript|beside|asking)) {
-			return nil, fmt.Errorf("%s: a mode excludes the other modes, and multi, script, beside and asking", word)
+		if err := c.checkModes(); err != nil {
+			return nil, fmt.Errorf("%s: %w", word, err)
 		}
 		columns[i] = c
 	}
@@ -117,6 +118,8 @@ func (c *Column) takes(r *Row, index int) bool {
 	case c.has(paused) && strings.HasPrefix(call[0], "WAIT"): // it waits for a moment in any case
 		return false
 	case c.has(silent) && (r.Name == "QUIT" || r.Name == "CLUSTER SYNCSLOTS"): // Redis would wait forever to close after the reply
+		return false
+	case c.has(inMulti) && c.has(resp3) && strings.HasSuffix(r.Name, "SUBSCRIBE"): // Redis puts a push into EXEC's reply, which is not RESP
 		return false
 	case !c.has(follows) && slices.Contains(call, Cursor) && slices.Contains(call, "COUNT"): // where it stops is random
 		return false

@@ -21,6 +21,7 @@ func (c *Cell) Exchange(s Server, conn *client.Conn, commands [][]string, last i
 			}
 		}
 	}
+	conn.Inline = c.Column.has(inline)
 	switch {
 	case c.Column.has(flushing):
 		return whileFlushing(s, conn, commands)
@@ -52,7 +53,7 @@ func remark(text string) resp.Value { return resp.Value{Kind: resp.Error, Str: [
 func firstReplies(conn *client.Conn, commands [][]string) (replies []resp.Value, err error) {
 	for _, command := range commands {
 		var reply resp.Value
-		if err = conn.Write(resp.AppendCommandStrings(nil, command...)); err == nil {
+		if err = conn.Write(conn.Append(nil, command)); err == nil {
 			reply, err = conn.Read(conn.Timeout / 2)
 		}
 		switch _, malformed := errors.AsType[*resp.FormatError](err); {
@@ -91,7 +92,7 @@ func withPushes(conn *client.Conn, call []string) ([]resp.Value, error) {
 func upToFence(conn *client.Conn, commands ...[]string) (received []resp.Value, err error) {
 	var request []byte
 	for _, command := range append(commands, fence) {
-		request = resp.AppendCommandStrings(request, command...)
+		request = conn.Append(request, command)
 	}
 	if err := conn.Write(request); err != nil {
 		return nil, err
@@ -122,7 +123,7 @@ func whilePaused(s Server, conn *client.Conn, call []string) (replies []resp.Val
 		return nil, err
 	}
 	replies = []resp.Value{{}}
-	err = conn.Write(resp.AppendCommandStrings(nil, call...))
+	err = conn.Write(conn.Append(nil, call))
 	for end := clock.In(conn.Timeout); err == nil && len(replies) == 1 && !conn.Waiting() && !conn.Closed(); {
 		var info resp.Value
 		if info, err = admin.Do("INFO", "clients"); strings.Contains(string(info.Str), "\nblocked_clients:1") {

@@ -15,12 +15,13 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Some columns of a sheet first put the connection into a client mode, such as MONITOR. There, each cell has its own connection. The cell sends its
+// Some columns of a sheet first put the connection into client modes, such as MONITOR. There, each cell has its own connection. The cell sends its
 // call and then a fence, a command with a known reply. The cell's answer is all that arrives before that reply, so no cell waits for a message that
 // may never come.
 
 // mode is a client mode: a state of a connection, such as MONITOR or SUBSCRIBE, that changes what its commands may do, or what it receives.
 type mode struct {
+	modifier modifiers
 	// command, such as "CLIENT TRACKING", stands for the client mode in the names of causes.
 	command string
 	// enter is the command that puts a connection into the client mode. It gets exactly one reply, which shows whether the server supports the
@@ -35,16 +36,31 @@ var (
 	repliesOff = []string{"CLIENT", "REPLY", "OFF"}
 )
 
-var modes = map[modifiers]*mode{
-	monitoring: {"MONITOR", Helper{[]string{"MONITOR"}, "+OK"}, "-ERR Replica can't interact with the keyspace"},
+// modes is in the order in which a connection enters them. MONITOR is last, because its lines would come between the replies of the others.
+var modes = []*mode{
+	{silent, "CLIENT REPLY", repliesOn, ""},
+	{tracking, "CLIENT TRACKING", Helper{[]string{"CLIENT", "TRACKING", "ON"}, "+OK"}, ""},
 	// The sheet's calls publish to the channel "1".
-	subscribed: {"SUBSCRIBE", Helper{Command: []string{"SUBSCRIBE", "1"}}, "-ERR Can't execute '"},
-	tracking:   {"CLIENT TRACKING", Helper{[]string{"CLIENT", "TRACKING", "ON"}, "+OK"}, ""},
-	silent:     {"CLIENT REPLY", repliesOn, ""},
+	{subscribed, "SUBSCRIBE", Helper{Command: []string{"SUBSCRIBE", "1"}}, "-ERR Can't execute '"},
+	{monitoring, "MONITOR", Helper{[]string{"MONITOR"}, "+OK"}, "-ERR Replica can't interact with the keyspace"},
 }
 
-// mode returns the client mode, such as MONITOR, in which the column sends its calls, or nil if it has none.
-func (c *Column) mode() *mode { return modes[c.modifiers&anyMode] }
+// modes returns the client modes, such as MONITOR, in which the column sends its calls.
+func (c *Column) modes() []*mode {
+	return slices.DeleteFunc(slices.Clone(modes), func(m *mode) bool { return !c.has(m.modifier) })
+}
+
+// checkModes returns an error if the column's client modes cannot be combined with its other modifiers.
+func (c *Column) checkModes() error {
+	if c.has(anyMode) && c.has(beside) {
+		return errors.New("a mode excludes beside")
+	}
+	isInRESP2 := c.has(subscribed) && !c.has(resp3)
+	if isInRESP2 && c.has(monitoring|silent|inMulti|inScript|asking) {
+		return errors.New("without resp3, subscribed excludes monitoring, silent, multi, script and asking, whose commands a subscriber may not send")
+	}
+	return nil
+}
 
 // NoReply is the first line of a cell's answer if the call has got no reply.
 const NoReply = "no reply"
@@ -72,22 +88,24 @@ func isReply(v resp.Value) bool {
 	return !isMonitorLine(v)
 }
 
-// sendInMode sends the cell's call on a new connection in the column's client mode, such as MONITOR, and returns the lines of the answer.
+// sendInMode sends the cell's call on a new connection in the column's client modes, such as MONITOR, and returns the lines of the answer.
 func (c *Cell) sendInMode(s Server) ([]string, error) {
 	conn, err := s.Dial("")
 	if err != nil {
 		return nil, err
 	}
 	defer s.Leave(conn)
-	m := c.Column.mode()
-	var entered resp.Value
-	for _, h := range c.Greeting() {
-		if entered, err = conn.Do(h.Command...); err != nil {
+	conn.Inline = c.Column.has(inline)
+	greeting := c.Greeting()
+	firstMode := len(greeting) - len(c.Column.modes())
+	for i, h := range greeting {
+		reply, err := conn.Do(h.Command...)
+		if err != nil {
 			return nil, err
 		}
-	}
-	if entered.IsError() {
-		return []string{m.enter.Command[0] + isRefused + s.Text(m.enter.Command, entered)[0]}, nil
+		if reply.IsError() && i >= firstMode {
+			return []string{h.Command[0] + isRefused + s.Text(h.Command, reply)[0]}, nil
+		}
 	}
 	if c.Column.has(tracking) && c.Row.Has(Writes) && c.keys != nil { // read the keys, so that they are tracked and the call invalidates them
 		if _, err := conn.Do(append([]string{"EXISTS"}, c.keys...)...); err != nil {
@@ -98,7 +116,7 @@ func (c *Cell) sendInMode(s Server) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines := c.linesInMode(s, received)
+	lines := c.linesInMode(s, c.withoutHelpers(received))
 	if c.Column.has(tracking|silent) && c.keys != nil && !conn.Closed() {
 		del := append([]string{"DEL"}, c.keys...)
 		if received, err = c.untilFence(conn, del); err != nil {
@@ -117,18 +135,19 @@ func (c *Cell) sendInMode(s Server) ([]string, error) {
 // callInMode sends the call, and returns what arrives for it. Under CLIENT REPLY OFF, it turns replies on again after the call, so that the fence,
 // the command that marks the end of the answer, gets its reply.
 func (c *Cell) callInMode(conn *client.Conn) (received []resp.Value, err error) {
-	commands, resume := [][]string{c.Call}, repliesOn
+	before, observed := c.request()
+	commands, resume := append(commandsOf(before), observed...), repliesOn
 	switch {
 	case c.Column.has(silent):
-		commands = [][]string{repliesOff, c.Call}
+		commands = slices.Insert(commands, 0, repliesOff)
 		if c.Row.Name == "MULTI" || strings.HasSuffix(c.Row.Name, "SUBSCRIBE") { // the server would queue or refuse CLIENT REPLY
 			resume = Helper{[]string{"RESET"}, "+RESET"}
 		}
 	case c.Row.Name == "CLIENT REPLY":
 	case conn.Serial && !c.Row.Has(Disrupts): // on this connection, no command may be pipelined behind the call
-		return conn.Pipeline(c.Call)
+		return conn.Pipeline(commands...)
 	default:
-		return c.untilFence(conn, c.Call)
+		return c.untilFence(conn, commands...)
 	}
 	received, err = c.untilFence(conn, append(commands, resume.Command)...)
 	for i, v := range slices.Backward(received) {
@@ -145,7 +164,7 @@ func (c *Cell) untilFence(conn *client.Conn, commands ...[]string) (received []r
 	var request []byte
 	due := 0
 	for _, command := range append(commands, fence) {
-		request, due = resp.AppendCommandStrings(request, command...), due+confirmations(command)
+		request, due = conn.Append(request, command), due+confirmations(command)
 	}
 	if err := conn.Write(request); err != nil {
 		return nil, err
@@ -169,6 +188,28 @@ func (c *Cell) untilFence(conn *client.Conn, commands ...[]string) (received []r
 		}
 		received = append(received, v)
 	}
+}
+
+// withoutHelpers leaves out the usual replies to the commands around the call, such as ASKING, MULTI and EXEC.
+func (c *Cell) withoutHelpers(received []resp.Value) []resp.Value {
+	before, _ := c.request()
+	for _, h := range before {
+		if i := slices.IndexFunc(received, isReply); i >= 0 && resp.Text(received[i]) == h.Reply {
+			received = slices.Delete(received, i, i+1)
+		}
+	}
+	var replies []int
+	for i, v := range received {
+		if isReply(v) {
+			replies = append(replies, i)
+		}
+	}
+	if !c.Column.has(inMulti) || len(replies) != 2 {
+		return received
+	}
+	call, exec := replies[0], replies[1]
+	received = slices.Replace(received, exec, exec+1, c.ofTransaction(received[call], received[exec])...)
+	return slices.Delete(received, call, call+1)
 }
 
 // linesInMode returns the text of what has arrived for the call, in the order of arrival.
@@ -218,6 +259,21 @@ func kindOfLine(lines []string) string {
 		return "a message at a later DEL"
 	}
 	return "a reply"
+}
+
+// suspect returns the one of the column's client modes that best explains why two answers differ. A server that lacks a mode then gets the same
+// cause for it, whichever other mode comes with it.
+func (c *Column) suspect(want, got []string) *mode {
+	own := c.modes()
+	for _, m := range own {
+		if strings.HasPrefix(got[0], m.enter.Command[0]+isRefused) {
+			return m
+		}
+	}
+	if c.has(silent) && want[0] == NoReply && got[0] != NoReply {
+		return own[0]
+	}
+	return own[len(own)-1]
 }
 
 // blame returns the command to blame for two different answers in this client mode, and the lines by which to name the difference. It blames the

@@ -115,11 +115,7 @@ func (c *Cell) send(s Server) (lines []string, err error) {
 		return c.sendInMode(s)
 	}
 	before, observed := c.request()
-	var commands [][]string
-	for _, h := range before {
-		commands = append(commands, h.Command)
-	}
-	commands = append(commands, observed...)
+	commands := append(commandsOf(before), observed...)
 	replies, err := s.Send(c, commands, confirmations(commands[len(commands)-1]))
 	if err != nil {
 		return nil, err

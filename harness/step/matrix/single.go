@@ -11,13 +11,13 @@ import (
 
 // Single returns one cell of the row on a line as an ordinary case: the set-up of the sheet, the keys of the cell, and its commands. wanted
 // has the reference's answer for each cell of the row, from which the expected blocks come. No ordinary steps do what a [Live]
-// row or a mode does, so such a row is kept as it is.
+// row, a mode or an inline command does, so such a row is kept as it is.
 func Single(sheet *scenario.Case, line, index int, wanted []string) *scenario.Case {
 	s := SheetOf(sheet)
 	at := s.index(line)
 	cell, head := s.Cells(line)[index], s.head(at)
 	cell.resolve(wanted[:index])
-	asRow := cell.Row.Has(Live|ReadsBack) || cell.Column.has(anyMode)
+	asRow := cell.Row.Has(Live|ReadsBack) || cell.Column.has(anyMode|inline)
 	var setUp []scenario.Step
 	for i, st := range s.steps[:at] {
 		switch {

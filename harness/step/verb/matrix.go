@@ -13,8 +13,10 @@ func (*Columns) isOp() {}
 
 func (op *Columns) allowed(_ *dryRun, _ string, g loopback.Guard) error {
 	for _, c := range op.columns {
-		if err := g.Command(c.After...); err != nil {
-			return err
+		for _, command := range c.After {
+			if err := g.Command(command...); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -25,7 +27,7 @@ var verbColumns = &Verb{
 	Usage: "NODE columns A=SITUATION B=SITUATION ...",
 	Doc: "Names the situations of the rows that follow, and creates on this node the keys that they need. A situation is the place of the " +
 		"keys (own, foreign, migrating, importing, unassigned, two-slots, two-nodes), followed by any of +keys, +first-key, +asking, " +
-		"+readonly, +resp3, +multi, +script, +beside, one of the client modes +monitoring, +subscribed, +tracking and +silent, " +
+		"+readonly, +resp3, +multi, +script, +inline, +beside, the client modes +monitoring, +subscribed, +tracking and +silent, " +
 		"and +plain or +options for fewer calls. The steps before must have set those slots up. " +
 		"The [sheets for two builds](../reference/runs.md#between-two-builds) also use +expired, +paused, +flushing, +follow, +large, " +
 		"+counts, +stream, +topology and `+after COMMAND`.",
