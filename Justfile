@@ -4,9 +4,9 @@
 run *ARGS:
     go run ./cmd/slotdiff run {{ARGS}}
 
-# The node's gate: the main job with the packets that break Redis. It needs Redis 8.6.3, which runs in containers if there is an engine.
+# The node's gate: the main job, the packets that break Redis, the node's own cases and a share of the swarm. It needs Redis 8.6.3, which runs in containers if there is an engine.
 gate *ARGS:
-    go run ./cmd/slotdiff run --oracle live --profile routing,server,migration,failover,bus,unsafe {{ARGS}}
+    go run ./cmd/slotdiff run --oracle live --profile routing,server,migration,failover,bus,unsafe,node --swarm-episodes 60 {{ARGS}}
 
 # Two minutes of new bus packets for the node, and for Redis as in the gate.
 fuzz-bus *ARGS:

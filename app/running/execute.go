@@ -75,8 +75,9 @@ func execute(ctx context.Context, r *opened) *executed {
 	if e.shortage = resources.Short(ctx); e.shortage != nil {
 		e.cases.StoppedBy = "slotdiff ran out of " + e.shortage.Of
 	}
-	var errs [4]error
+	var errs [5]error
 	e.untested, errs[0] = r.search.Find(ctx, r.suite, r.Cases, e.cases.Results, r.dir)
+	errs[4] = r.search.DemandCases(ctx, r.suite, r.Cases)
 	hide()
 
 	hide = report.Doing(e.out, func() string { return "checking the servers' logs" })

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/scenario/profile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/internal/transport"
@@ -45,6 +46,8 @@ func (r *opened) headline(ctx context.Context) string {
 	switch {
 	case allTargetOnly(r.Cases):
 		line = target + " alone: it must survive, keep answering and restart"
+	case needNoOracle(r.Cases) && profile.OfFolder(r.Cases[0].Name()) == profile.Node:
+		line = "oracle: the answers in the cases, target: " + target
 	case needNoOracle(r.Cases):
 		line = "oracle: the recorded answers of servers that have each fix, target: " + target
 	case r.Output.Verbose:

@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/scenario/profile"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/internal/safetext"
@@ -145,6 +146,7 @@ func (r *opened) openServers(ctx context.Context) (*linecov.Base, error) {
 	r.markSpentEntries(ctx, rules.Baseline, base)
 	wanted := r.Untested
 	wanted.ListsNames = r.everyProfile && !r.Servers.Control
+	wanted.FailUnused = slices.Contains(r.filter.Profiles, profile.Node)
 	if r.search, err = untested.Begin(ctx, wanted, r.breakpointBase(ctx, base)); err != nil {
 		return nil, err
 	}

@@ -163,6 +163,7 @@ func TestWhichRunsHaveTheSwarm(t *testing.T) {
 		{"", "", true, false, "0 from 0, 0s"},
 		{"", "", false, true, "0 from 0, 0s"},
 		{"", "--swarm-episodes 5", true, false, "5 from 0, 0s"},
+		{"", "--swarm-episodes 5", false, false, "5 from 0, 0s"},
 		{"1/4", "--swarm-time 30s", true, true, "0 from 0, 30s"},
 		{"2/4", "--swarm-time 30s", true, true, "0 from 0, 0s"},
 		{"", "--swarm-time 0", true, true, "0 from 0, 0s"},

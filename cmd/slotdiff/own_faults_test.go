@@ -39,7 +39,7 @@ func overlayWithFaults(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, sources := t.TempDir(), map[string]string{}
+	sources := map[string]string{}
 	for _, f := range injected {
 		file := filepath.Join(root, f.file)
 		if sources[file] == "" {
@@ -54,7 +54,13 @@ func overlayWithFaults(t *testing.T) string {
 		sources[filepath.Join(pkg, "injected.go")] = "package " + filepath.Base(pkg) + "\nimport \"os\"\nvar fault = os.Getenv(\"FAULT\")\n" +
 			"func interruptSelf() { p, _ := os.FindProcess(os.Getpid()); p.Signal(os.Interrupt) }\n"
 	}
-	replace := map[string]string{}
+	return writeOverlay(t, sources)
+}
+
+// writeOverlay returns a file for go build -overlay that gives files, by their absolute paths, new texts.
+func writeOverlay(t *testing.T, sources map[string]string) string {
+	t.Helper()
+	dir, replace := t.TempDir(), map[string]string{}
 	for file, text := range sources {
 		replace[file] = setuptest.Write(t, filepath.Join(dir, strings.ReplaceAll(file, "/", "_")), text)
 	}

@@ -49,7 +49,8 @@ alone, which must survive, keep answering and restart. --profile fixes demands t
 Redis are fixed. A default run leaves both out, but with --new it sends the unsafe cases among the
 episodes of fuzz bus. --profile valkey has what only Valkey does; a default run includes it if the
 reference or the target speaks Valkey's dialect of the bus. --profile tls is about what TLS changes;
---new includes it if both builds have TLS. --tls runs any case over TLS.
+--new includes it if both builds have TLS. --tls runs any case over TLS. --profile node has what
+only the bundled node does, and fails for a command of the target that no case uses.
 
 --failed repeats the cases that failed when they last ran, with the servers and flags of the last
 run. Patterns narrow them. A run's directory before the patterns selects that run instead. Its

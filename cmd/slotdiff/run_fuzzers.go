@@ -15,13 +15,13 @@ import (
 // episodeFlags adds the flags for the episodes of fuzz swarm and fuzz bus in a run of two builds.
 func episodeFlags(fl *pflag.FlagSet, p *fuzzphase.Plans) {
 	*p = fuzzphase.DefaultPlans()
-	fl.Uint64Var(&p.Swarm.Episodes, "swarm-episodes", p.Swarm.Episodes, "with --new, add `N` episodes of fuzz swarm to a run of all cases; its shards share them")
+	fl.Uint64Var(&p.Swarm.Episodes, "swarm-episodes", p.Swarm.Episodes, "add `N` episodes of fuzz swarm, which the shards share; the default is for a run of all cases with --new")
 	fl.DurationVar(&p.Swarm.Duration, "swarm-time", 0, "in place of those episodes, search for this long after the cases of the first shard")
 	fl.Uint64Var(&p.Bus.Episodes, "bus-episodes", p.Bus.Episodes, "with --new, add the unsafe cases and `N` episodes of fuzz bus to a run of all cases; its shards share them")
 }
 
-// chooseEpisodes decides whether a run has episodes of fuzz swarm and fuzz bus. It has them only with --new, and then only if it selects all cases
-// or a flag such as --swarm-episodes asks for them. A run with --rest-of counts as having all cases if it names none.
+// chooseEpisodes decides whether a run has episodes of fuzz swarm and fuzz bus. A run with --new has them if it selects all cases, or if a flag such as
+// --bus-episodes asks for them. Any other run can only ask with --swarm-episodes. A run with --rest-of counts as having all cases if it names none.
 func chooseEpisodes(fl *pflag.FlagSet, p *fuzzphase.Plans, o running.Options, allCases bool) error {
 	shard, _ := selection.ParseShard(o.Shard) // --shard has been validated already
 	p.Swarm.Shard, p.Bus.Shard = shard, shard
@@ -38,6 +38,7 @@ func chooseEpisodes(fl *pflag.FlagSet, p *fuzzphase.Plans, o running.Options, al
 		plan.AllCases = allCases
 		asked := fl.Changed(flag)
 		switch {
+		case asked && flag == "swarm-episodes": // the swarm checks a cluster against itself
 		case asked && plan.Searches() && !o.Rules.New:
 			return fmt.Errorf("--%s compares two builds; add --new, or use slotdiff fuzz %s", flag, plan.Name())
 		case !o.Rules.New, !allCases && !asked, plan.Duration > 0 && shard.Index > 0:

@@ -49,7 +49,7 @@ func CountOthers(names []string) (n int) {
 
 // File returns where a checkout has a built-in case.
 func File(c *scenario.Case) string {
-	if area, _, _ := strings.Cut(c.Path, "/"); area == profile.Valkey || area == profile.TLS {
+	if profile.OfFolder(c.Path) != "" {
 		return filepath.Join(fixturesDir, filepath.FromSlash(c.Path))
 	}
 	return filepath.Join(Dir, filepath.FromSlash(c.Path))
@@ -60,6 +60,9 @@ func Valkey() ([]*scenario.Case, error) { return optIn(profile.Valkey, fixtures.
 
 // TLS returns the cases of the tls profile.
 func TLS() ([]*scenario.Case, error) { return optIn(profile.TLS, fixtures.TLS) }
+
+// Node returns the cases of the node profile.
+func Node() ([]*scenario.Case, error) { return optIn(profile.Node, fixtures.Node) }
 
 // optIn returns the cases of a profile that has a folder of its own: from the checkout if there is one, and otherwise from fsys.
 func optIn(name string, fsys fs.FS) ([]*scenario.Case, error) {

@@ -65,7 +65,7 @@ func CaseFile(name string) string {
 	if isFile(name) {
 		return name
 	}
-	if strings.HasPrefix(name, profile.Valkey+"/") {
+	if profile.OfFolder(name) != "" {
 		return "fixtures/" + name + ".case"
 	}
 	return "cases/" + name + ".case"

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/runner/suite"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/scenario/profile"
 	"github.com/slotdiff/slotdiff/harness/step/matrix"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -34,6 +35,9 @@ func (cfg attempt) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate)
 		return slices.ContainsFunc(c.StepList(), func(st *scenario.Step) bool { return st.Line == line && st.Added })
 	}
 	if cfg.Oracle == nil || cfg.Target == nil || cfg.Explore {
+		return
+	}
+	if cfg.referenceKind() != refkind.OtherBuild && profile.OfFolder(c.Name()) == profile.Node { // Redis is expected to fail such a case
 		return
 	}
 	if cfg.referenceKind() == refkind.OtherBuild {

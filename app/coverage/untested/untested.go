@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/scenario/profile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
@@ -40,6 +41,8 @@ type Options struct {
 	ListsNames bool
 	// FailUnreached fails a run in which the target has accepted no call of a new command or directive.
 	FailUnreached bool
+	// FailUnused fails a run whose target has a command that no case sends. Built-in cases count even if the run leaves them out.
+	FailUnused bool
 }
 
 func (o Options) flag() string {
@@ -142,7 +145,8 @@ func (u *Search) WithHits(found *evidence.Untested) *evidence.Untested {
 func (u *Search) Find(ctx context.Context, s *gate.Suite, selected []*scenario.Case, results []*verdict.Result,
 	dir *evidence.Run,
 ) (*evidence.Untested, error) {
-	if !u.ListsNames && !u.FailUnreached && u.store == nil || errors.Is(ctx.Err(), context.Canceled) {
+	isWanted := u.ListsNames || u.FailUnreached || u.store != nil
+	if !isWanted || errors.Is(ctx.Err(), context.Canceled) {
 		return nil, nil
 	}
 	found := &evidence.Untested{}
@@ -153,13 +157,43 @@ func (u *Search) Find(ctx context.Context, s *gate.Suite, selected []*scenario.C
 			found.Coverage.Error = err.Error()
 		}
 	}
-	all, _ := scenario.LoadAll(catalog.FS()) // the selection has reported files with errors
-	valkey, _ := catalog.Valkey()
-	tls, _ := catalog.TLS()
-	cases := slices.Concat(all, valkey, tls, selected)
+	cases := append(storedCases(), selected...)
 	found.Commands, found.Directives = vocabulary.Compare(slowdown.With(ctx, s.Slowdown()), s.Oracle, s.Target, cases, results)
 	return found, exit.Prefixed(u.flag(), err)
 }
+
+// storedCases returns the cases whose answers are compared. It leaves out files with errors, which the selection has reported.
+func storedCases() []*scenario.Case {
+	all, _ := scenario.LoadAll(catalog.FS())
+	valkey, _ := catalog.Valkey()
+	tls, _ := catalog.TLS()
+	node, _ := catalog.Node()
+	return slices.Concat(all, valkey, tls, node)
+}
+
+// DemandCases applies [Options].FailUnused.
+func (u *Search) DemandCases(ctx context.Context, s *gate.Suite, selected []*scenario.Case) error {
+	if !u.FailUnused || ctx.Err() != nil {
+		return nil
+	}
+	commands, _ := vocabulary.Compare(slowdown.With(ctx, s.Slowdown()), nil, s.Target, append(storedCases(), selected...), nil)
+	if commands.Error != "" {
+		return fmt.Errorf("the profile %s needs a target that lists its commands: %s", profile.Node, commands.Error)
+	}
+	if len(commands.Unused) == 0 {
+		return nil
+	}
+	return unusedError(commands.Unused)
+}
+
+// unusedError has the commands that no case sends.
+type unusedError []string
+
+func (e unusedError) Error() string {
+	return "no case uses " + safetext.Line(strings.Join(e, ", ")) + "; add one to fixtures/node, or to cases if Redis has the command"
+}
+
+func (unusedError) Is(target error) bool { return target == ErrUnreached }
 
 func (u *Search) measure(ctx context.Context, dir *evidence.Run, c *evidence.Coverage) error {
 	profile, programs, err := linecov.Read(ctx, u.store)
@@ -183,7 +217,7 @@ func (u *Search) measure(ctx context.Context, dir *evidence.Run, c *evidence.Cov
 	return err
 }
 
-// ErrUnreached is in the error of [Search.Demand] if the run fails [Options].FailUnreached.
+// ErrUnreached is in the error of [Search.Demand] if the run fails [Options].FailUnreached. The error of [Search.DemandCases] matches it too.
 var ErrUnreached = errors.New("--fail-unreached: the target accepted no input")
 
 // Demand applies --fail-unreached to the result of [Search.Find]. It returns an error if no case has reached a new command or directive, unless the

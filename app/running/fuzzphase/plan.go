@@ -1,4 +1,4 @@
-// Package fuzzphase runs the episodes of fuzz swarm and of fuzz bus in a gate of two builds, during its cases or after them.
+// Package fuzzphase runs the episodes of fuzz swarm and of fuzz bus in a gate, during its cases or after them.
 //
 // Invariant: the episodes are numbered, and each shard has a range of them. A run that is stopped says where, so that the next one can go on.
 //

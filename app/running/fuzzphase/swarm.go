@@ -32,8 +32,11 @@ var swarmFuzzer = fuzzer{name: "swarm", results: overview.SwarmResults, slowEpis
 func swarmEnv(p *phase) campaign.Env {
 	s := p.Suite
 	env := campaign.Env{
-		Oracle: s.Oracle, Target: s.Target, ReferenceKind: refkind.OtherBuild, Unrecorded: true, Baseline: s.Baseline, Clock: p.Clock,
-		Server: s.Probed.Server, Reference: s.Probed.Reference.Server, Hook: s.Probed.Hook, Change: p.Change, Bugs: bugs.InMemory(false).ForCampaign(),
+		Oracle: s.Oracle, Target: s.Target, Unrecorded: true, Baseline: s.Baseline, Clock: p.Clock,
+		Server: s.Probed.Server, Hook: s.Probed.Hook, Change: p.Change, Bugs: bugs.InMemory(false).ForCampaign(),
+	}
+	if s.ReferenceKind() == refkind.OtherBuild {
+		env.ReferenceKind, env.Reference = refkind.OtherBuild, s.Probed.Reference.Server
 	}
 	switch runsAlone := env.Hook == "" && env.Reference.Lacks&(feature.Admin|feature.Meet) != 0; {
 	case p.followsCases():

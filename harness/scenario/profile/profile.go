@@ -25,15 +25,25 @@ const (
 	Valkey = "valkey"
 	// TLS has the cases about what TLS changes. They run only if they are asked for.
 	TLS = "tls"
+	// Node has what only the bundled node does. Its cases have written answers, and run only if they are asked for.
+	Node = "node"
 )
 
 // Names lists the profiles in the order in which a new server is likely to reach them.
 func Names() []string {
-	return []string{Routing, Server, Migration, Failover, Bus, Unsafe, Fixes, Valkey, TLS}
+	return []string{Routing, Server, Migration, Failover, Bus, Unsafe, Fixes, Valkey, TLS, Node}
 }
 
 // OptIn reports whether a default run leaves a profile out.
-func OptIn(name string) bool { return name == Unsafe || name == Fixes || name == Valkey || name == TLS }
+func OptIn(name string) bool { return slices.Contains([]string{Unsafe, Fixes, Valkey, TLS, Node}, name) }
+
+// OfFolder returns the profile that has a folder of its own in fixtures, if the built-in case with this name is there. Otherwise it returns "".
+func OfFolder(caseName string) string {
+	if area, _, _ := strings.Cut(caseName, "/"); area == Valkey || area == TLS || area == Node {
+		return area
+	}
+	return ""
+}
 
 // Check returns an error for the first name that is not a profile.
 func Check(names []string) error {

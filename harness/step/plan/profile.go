@@ -2,7 +2,6 @@ package plan
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/scenario/profile"
@@ -19,12 +18,10 @@ func (p *Plan) Profile() string {
 	switch {
 	case c.Header.TargetOnly:
 		return profile.Unsafe
+	case profile.OfFolder(c.Name()) != "":
+		return profile.OfFolder(c.Name())
 	case c.Header.OwnAnswers:
 		return profile.Fixes
-	case strings.HasPrefix(c.Name(), profile.Valkey+"/"):
-		return profile.Valkey
-	case strings.HasPrefix(c.Name(), profile.TLS+"/"):
-		return profile.TLS
 	case p.topic.profile == profile.Migration || needs.Has(feature.AtomicMigration):
 		return profile.Migration
 	case p.topic.profile == profile.Failover || p.topic.replicates && needs.Has(feature.Replication):

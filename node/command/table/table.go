@@ -1,6 +1,6 @@
 // Package table holds the metadata of every command (arity, flags, ACL categories, key specs, subcommands), and
 // implements lookup, key extraction and the unknown-command and arity errors. The data is recorded from Redis (fixtures/commands); hidden.go
-// adds what COMMAND omits. It neither executes nor routes commands.
+// adds what COMMAND omits, and own.go the commands that Redis lacks. It neither executes nor routes commands.
 package table
 
 import (
@@ -82,7 +82,7 @@ var (
 )
 
 func init() {
-	infos := commands.Table()
+	infos := withOwn(commands.Table())
 	byName = make(map[string]*Command, len(infos))
 	all := make([]Command, len(infos))
 	IDs = len(infos) + 1
@@ -171,6 +171,9 @@ var docs = sync.OnceValue(func() map[string]commands.Doc {
 	m := map[string]commands.Doc{}
 	for _, d := range commands.Docs() {
 		m[d.Name] = d
+	}
+	for _, c := range own {
+		m[c.Name] = c.doc()
 	}
 	return m
 })
