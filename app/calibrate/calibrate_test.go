@@ -48,7 +48,7 @@ func TestStartMutant(t *testing.T) {
 
 // A fault that cannot be tried is an error, and counts neither as caught nor as missed.
 func TestErrorLeavesOutItsFault(t *testing.T) {
-	e := &engine{Options: Options{Progress: io.Discard}}
+	e := &engine{Progress: io.Discard}
 	faults := []registry.Fault{{Name: "caught"}, {Name: "broken"}, {Name: "missed"}}
 	sum, err := e.forEach(t.Context(), faults, func(f *registry.Fault, o *registry.Outcome) error {
 		switch f.Name {

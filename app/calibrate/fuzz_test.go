@@ -94,7 +94,7 @@ func TestProgramRunsOutsideTheCheckout(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &fuzzProgram{Fuzzing: Fuzzing{Program: program}, node: filepath.Join(t.TempDir(), "slotnode")}
+	p := &fuzzProgram{Program: program, node: filepath.Join(t.TempDir(), "slotnode")}
 	if _, err := p.run(t.Context(), nil, "fuzz"); err != nil {
 		t.Error(err)
 	}

@@ -59,7 +59,7 @@ func TestSearch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e := &engine{Options: Options{Cases: cases}, gates: map[string]*gate.Gate{verdict.Strict: rules}, clean: tc.clean}
+		e := &engine{Cases: cases, gates: map[string]*gate.Gate{verdict.Strict: rules}, clean: tc.clean}
 		var o faults.Outcome
 		err = e.searchAll(t.Context(), &o, &faults.Fault{Scenario: "E003"}, subject{Driver: tc.faulty, realTime: true})
 		if err != nil || o.Case != tc.want || tc.want == "" && o.Played < len(cases) {

@@ -120,7 +120,7 @@ func TestNamesSlowdownForASlowServer(t *testing.T) {
 func TestServerThatOnlyReadsHasGet(t *testing.T) {
 	const unknown = "-ERR unknown command\r\n"
 	target := faketest.New(map[string]string{"SET {SLOTDIFF}PROBE SLOTDIFF_VALUE": unknown})
-	probed := &runner.Probed{Server: feature.Server{Lacks: feature.All &^ feature.Data, StartsFull: true}}
+	probed := &runner.Probed{Lacks: feature.All &^ feature.Data, StartsFull: true}
 	var lines []string
 	progress := NewProgress(func(line string) { lines = append(lines, line) })
 	_, err := tryFeatures(t.Context(), target, probed, progress)
@@ -136,7 +136,7 @@ func TestServerThatOnlyReadsHasGet(t *testing.T) {
 func TestBlamesNoNodeForAMadeUpID(t *testing.T) {
 	const unknown = "-ERR unknown subcommand\r\n"
 	target := faketest.New(map[string]string{"CLUSTER NODES": unknown, "CLUSTER MYID": unknown})
-	probed := &runner.Probed{Server: feature.Server{Lacks: feature.Bus, StartsFull: true, Missing: client.NoClusterNodes | client.NoClusterMyID}}
+	probed := &runner.Probed{Lacks: feature.Bus, StartsFull: true, Missing: client.NoClusterNodes | client.NoClusterMyID}
 	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na CLUSTER ADDSLOTSRANGE 0 16383\n----\n+OK\n\na GET k\n----\n$-1\n")
 	setUp := runner.DemandOf(c).SetUps(probed, target)[0]
 	if why := setUp.Try(t.Context(), runner.Config{Target: target, Probed: probed}); why != "CLUSTER NODES is refused" {

@@ -248,7 +248,7 @@ func (r *replayer) setUpPuppets() {
 		if p := r.first[h]; p != nil {
 			state[h] = p
 			if master := r.byID[p.ReplicaOf.String()]; !p.ReplicaOf.IsZero() && r.first[master] == nil {
-				state[master] = &bus.Packet{Header: bus.Header{Slots: p.Slots, ConfigEpoch: p.ConfigEpoch, CurrentEpoch: p.CurrentEpoch}}
+				state[master] = &bus.Packet{Slots: p.Slots, ConfigEpoch: p.ConfigEpoch, CurrentEpoch: p.CurrentEpoch}
 				state[master].Flags, r.known[master] = bus.FlagMaster|bus.FlagMyself, true
 			}
 		}

@@ -175,10 +175,10 @@ func (h *history) request() cluster.Request {
 func (h *history) packet() *bus.Packet {
 	from := 1 + h.IntN(inprocess.Others)
 	epoch := h.Uint64N(30)
-	p := &bus.Packet{Header: bus.Header{
+	p := &bus.Packet{
 		Sender: bus.IDFrom(inprocess.NodeID(from)), CurrentEpoch: epoch, ConfigEpoch: epoch,
 		Port: uint16(7000 + from), CPort: uint16(17000 + from), Flags: bus.FlagMaster,
-	}}
+	}
 	lo := h.IntN(slot.Count)
 	p.Slots.AddRange(uint16(lo), uint16(min(slot.Count-1, lo+h.IntN(slot.Count/2))))
 	switch h.IntN(24) {

@@ -31,7 +31,7 @@ func TestAnswersKeepTheRowsOfTheServer(t *testing.T) {
 	c.Keep(func(_ int, st *scenario.Step) bool { return !matrix.IsRow(st) || matrix.NameOf(st) == "GET" })
 	clock := &matrix.Row{Name: "EVAL", Options: 1, Type: "string", Calls: [][]string{{"EVAL", "return redis.call('TIME')[2]", "1", matrix.Key}}}
 	extended := vocabulary.Extend(t.Context(), valkey, valkey, []*scenario.Case{matrix.Extend(c, []*matrix.Row{clock})})
-	job := recording.Job{Options: recording.Options{Redis: valkey, Times: 3}, Out: io.Discard}
+	job := recording.Job{Redis: valkey, Times: 3, Out: io.Discard}
 	if err := job.SaveAnswers(t.Context(), extended, dir); err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 func TestRewriteWritesThroughALinkAndKeepsTheMode(t *testing.T) {
-	job := Job{Options: Options{Redis: oracletest.Redis(t)}, Out: io.Discard, Warn: func(line string) { t.Error(line) }}
+	job := Job{Redis: oracletest.Redis(t), Out: io.Discard, Warn: func(line string) { t.Error(line) }}
 	dir := t.TempDir()
 	file, link := dir+"/ping.case", dir+"/link.case"
 	if err := os.WriteFile(file, []byte("node a\n----\n\na PING\n----\n"), 0o600); err != nil {

@@ -50,7 +50,7 @@ func TestRecordOnRedis(t *testing.T) {
 			file, src := filepath.Join(t.TempDir(), "x.case"), "node a\n----\n\na PING    # reported: "+reply+"\n----\n"
 			setuptest.Write(t, file, src)
 			var out strings.Builder
-			job := recording.Job{Options: recording.Options{Redis: redis, Times: 1}, Out: &out}
+			job := recording.Job{Redis: redis, Times: 1, Out: &out}
 			if err := job.Rewrite(t.Context(), []*scenario.Case{casetest.Parse(t, file, src)}); err != nil {
 				out.WriteString("error: " + err.Error())
 			}

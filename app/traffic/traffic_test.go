@@ -83,8 +83,8 @@ func TestPrint(t *testing.T) {
 	}{
 		{Printer{}, secret + ",AUTH hunter2,GET foo,\"bar\"", "redacted"},
 		{Printer{Redact: true}, "ext secret (redacted),AUTH (redacted),GET foo", secret + ",hunter2"},
-		{Printer{Filter: Filter{Types: []string{"fail", "get"}}}, "FAIL sender,GET foo,\"bar\"", "PING,AUTH,+OK"},
-		{Printer{Filter: Filter{Nodes: []string{"bbbbbb"}, Types: []string{"PONG", "client"}}}, "PONG sender=a,PONG sender=b", "GET"},
+		{Printer{Types: []string{"fail", "get"}}, "FAIL sender,GET foo,\"bar\"", "PING,AUTH,+OK"},
+		{Printer{Nodes: []string{"bbbbbb"}, Types: []string{"PONG", "client"}}, "PONG sender=a,PONG sender=b", "GET"},
 	} {
 		var out strings.Builder
 		if err := tc.printer.Print(&out, failover(t)); err != nil {

@@ -16,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
-	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
 func doctorCommand() *cobra.Command {
@@ -50,7 +49,7 @@ as addr:, and refuses one that is in use.`,
 			if err != nil {
 				return err
 			}
-			s, err := rules.Open(ctx, gate.Servers{Oracle: gate.Recorded, Target: target, Extras: process.Extras{Progress: say}})
+			s, err := rules.Open(ctx, gate.Servers{Oracle: gate.Recorded, Target: target, Progress: say})
 			if err != nil {
 				return err
 			}

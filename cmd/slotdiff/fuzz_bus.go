@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
@@ -24,17 +23,15 @@ own nodes.conf.
 Packets that are unsafe for Redis go to the target alone, which must survive, keep answering and
 restart from its own state. To leave some of them out, add a "hold" line to the baseline. With
 --control, none of them is sent. With --oracle none, this is fuzz garbage.`,
-		example: "slotdiff fuzz bus --seed random --max-time 60s",
-		Fuzzer: fuzzing.Fuzzer{
-			Name:         "bus",
-			SelfChecking: true,
-			Features:     feature.Admin | feature.Bus | feature.NodesConf | feature.PubSub,
-			Unsuited: func(env campaign.Env) error {
-				if env.Server.Lacks.Has(feature.Bus) {
-					return errors.New("the target does not speak Redis's bus")
-				}
-				return nil
-			},
+		example:      "slotdiff fuzz bus --seed random --max-time 60s",
+		Name:         "bus",
+		SelfChecking: true,
+		Features:     feature.Admin | feature.Bus | feature.NodesConf | feature.PubSub,
+		Unsuited: func(env campaign.Env) error {
+			if env.Server.Lacks.Has(feature.Bus) {
+				return errors.New("the target does not speak Redis's bus")
+			}
+			return nil
 		},
 	})
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/app/setup/vocabulary"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cases"
@@ -38,20 +37,18 @@ blocked clients and slot migration.`,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&batch, "batch", cases.DefaultBatch, "mutants per episode")
 		},
-		Fuzzer: fuzzing.Fuzzer{
-			Name:     "cases",
-			Features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
-			Engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
-				if engine, err = cases.New(env, batch); err == nil {
-					vocabulary.AddToHistories(ctx, engine, [2]oracle.Driver{env.Oracle, env.Target}, env.Server.Lacks)
-				}
-				return engine, err
-			},
-			Adjust: func(_ campaign.Env, opts *campaign.Options) {
-				if opts.Duration >= historyTime || opts.NoSummary && opts.Duration >= historyTime/2 {
-					engine.Histories = batch / mutantsPerHistory
-				}
-			},
+		Name:     "cases",
+		Features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
+		Engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
+			if engine, err = cases.New(env, batch); err == nil {
+				vocabulary.AddToHistories(ctx, engine, [2]oracle.Driver{env.Oracle, env.Target}, env.Server.Lacks)
+			}
+			return engine, err
+		},
+		Adjust: func(_ campaign.Env, opts *campaign.Options) {
+			if opts.Duration >= historyTime || opts.NoSummary && opts.Duration >= historyTime/2 {
+				engine.Histories = batch / mutantsPerHistory
+			}
 		},
 	})
 }

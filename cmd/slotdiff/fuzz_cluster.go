@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/app/replay"
 	"github.com/slotdiff/slotdiff/app/setup/reporting"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -60,16 +59,14 @@ See docs/reference/cluster.md.`,
 		example: `slotdiff fuzz cluster --target "cmd:./my-server" --max-time 10m --seed random
   slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
 		flags: c.flags, ownInputs: true,
-		Fuzzer: fuzzing.Fuzzer{
-			Name: "cluster", SelfChecking: true,
-			Prepare: c.prepare, Release: c.release, Engine: c.newEngine, Adjust: c.adjust,
-			LeftOut: func() []string { return c.engine.LeftOut },
-			Unsuited: func(env campaign.Env) error {
-				if env.Oracle == nil {
-					return cluster.Unsuited(env.Target, env.Server, env.Hook)
-				}
-				return cmp.Or(cluster.Unsuited(env.Oracle, feature.Server{}, ""), cluster.Unsuited(env.Target, env.Server, env.Hook))
-			},
+		Name: "cluster", SelfChecking: true,
+		Prepare: c.prepare, Release: c.release, Engine: c.newEngine, Adjust: c.adjust,
+		LeftOut: func() []string { return c.engine.LeftOut },
+		Unsuited: func(env campaign.Env) error {
+			if env.Oracle == nil {
+				return cluster.Unsuited(env.Target, env.Server, env.Hook)
+			}
+			return cmp.Or(cluster.Unsuited(env.Oracle, feature.Server{}, ""), cluster.Unsuited(env.Target, env.Server, env.Hook))
 		},
 	})
 	clockFlag(c.cmd.Flags(), &c.cmd.opt.Rules)

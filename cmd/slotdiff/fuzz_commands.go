@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/app/setup/reporting"
 	"github.com/slotdiff/slotdiff/app/setup/vocabulary"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -39,19 +38,17 @@ neither is fuzzed as one node that owns every slot.`,
 			f.IntVar(&opts.Large, "large", commands.DefaultLarge, "use sizes around 2^16 and 2^20 in one of `N` episodes (0: never)")
 			f.BoolVar(&opts.Lockstep, "lockstep", false, "send one command at a time")
 		},
-		Fuzzer: fuzzing.Fuzzer{
-			Name:     "commands",
-			Features: commands.Features,
-			Adjust:   func(env campaign.Env, opts *campaign.Options) { opts.Concurrency = env.Parallel },
-			Engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
-				opts.Oracle, opts.Target, opts.Corpus, opts.Bugs = env.Oracle, env.Target, env.Corpus, env.Bugs
-				opts.Probed, opts.Baseline, opts.ReferenceKind = env.Probed(), env.Baseline, env.ReferenceKind
-				opts.SendKnownBugs = env.SendsKnownBugs()
-				opts.Progress = reporting.Lines(os.Stderr)
-				engine := commands.NewParallel(opts, env.Parallel)
-				vocabulary.AddToStreams(ctx, engine.(vocabulary.Learner), env.Oracle)
-				return engine, nil
-			},
+		Name:     "commands",
+		Features: commands.Features,
+		Adjust:   func(env campaign.Env, opts *campaign.Options) { opts.Concurrency = env.Parallel },
+		Engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
+			opts.Oracle, opts.Target, opts.Corpus, opts.Bugs = env.Oracle, env.Target, env.Corpus, env.Bugs
+			opts.Probed, opts.Baseline, opts.ReferenceKind = env.Probed(), env.Baseline, env.ReferenceKind
+			opts.SendKnownBugs = env.SendsKnownBugs()
+			opts.Progress = reporting.Lines(os.Stderr)
+			engine := commands.NewParallel(opts, env.Parallel)
+			vocabulary.AddToStreams(ctx, engine.(vocabulary.Learner), env.Oracle)
+			return engine, nil
 		},
 	})
 }

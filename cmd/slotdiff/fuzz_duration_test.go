@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 )
@@ -26,11 +25,9 @@ func (e *timedEngine) Episode(ctx context.Context, _ uint64) (campaign.Stats, []
 func TestFuzzerKeepsItsDefaultDuration(t *testing.T) {
 	e := &timedEngine{}
 	cmd := campaignCommand(campaignUse{
-		Fuzzer: fuzzing.Fuzzer{
-			Name: e.Name(), InProcess: true,
-			Engine: func(context.Context, campaign.Env) (campaign.Engine, error) { return e, nil },
-			Adjust: func(_ campaign.Env, opts *campaign.Options) { opts.Duration = 2 * time.Hour },
-		},
+		Name: e.Name(), InProcess: true,
+		Engine: func(context.Context, campaign.Env) (campaign.Engine, error) { return e, nil },
+		Adjust: func(_ campaign.Env, opts *campaign.Options) { opts.Duration = 2 * time.Hour },
 	})
 	cmd.SetOut(io.Discard)
 	cmd.SetErr(io.Discard)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/leaks"
 )
@@ -24,11 +23,9 @@ an answer to PING, and is restarted as often as necessary. With --new and --orac
 failure is tried on that build too, and only new ones count.
 
 Without --target, it tests the bundled node.`,
-		example: `slotdiff fuzz garbage --target "cmd:./my-server" --max-time 10m --seed random`,
-		Fuzzer: fuzzing.Fuzzer{
-			Name:       "garbage",
-			TargetOnly: true,
-		},
+		example:    `slotdiff fuzz garbage --target "cmd:./my-server" --max-time 10m --seed random`,
+		Name:       "garbage",
+		TargetOnly: true,
 	})
 	cmd.MarkFlagsRequiredTogether("new", "oracle")
 	return cmd
@@ -48,12 +45,10 @@ the first tenth of the run.`,
 			f.BoolVar(&engine.Socket, "socket", false, "run the complete node, and send over loopback")
 			f.Lookup("execs").Usage = fmt.Sprintf("packets to send (default %d)", leakPackets)
 		},
-		Fuzzer: fuzzing.Fuzzer{
-			Name:      "leaks",
-			InProcess: true,
-			Adjust:    func(_ campaign.Env, opts *campaign.Options) { opts.Execs = 1 },
-			Engine:    func(context.Context, campaign.Env) (campaign.Engine, error) { return leakCheck(cmd, engine) },
-		},
+		Name:      "leaks",
+		InProcess: true,
+		Adjust:    func(_ campaign.Env, opts *campaign.Options) { opts.Execs = 1 },
+		Engine:    func(context.Context, campaign.Env) (campaign.Engine, error) { return leakCheck(cmd, engine) },
 	})
 	return cmd
 }

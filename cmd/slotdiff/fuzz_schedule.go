@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/app/replay"
 	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -43,22 +42,20 @@ the violation. No baseline accepts a panic.`,
 			fl.StringVar(&f.fault, "fault", "", "inject the fault with this `name` into the simulated node; see docs/generated/simulator-faults.md")
 			fl.StringVar(&f.trace, "trace", "", "with --replay: write every step to this `file`")
 		},
-		Fuzzer: fuzzing.Fuzzer{
-			Name:      "schedule",
-			InProcess: true,
-			Engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
-				if env.Bugs.IsStored() { // otherwise a schedule depends only on its seed
-					f.Avoid = env.Bugs.Avoidance(f.Name())
-				}
-				return f, exit.Prefixed("fuzz schedule", f.open())
-			},
-			Adjust: func(_ campaign.Env, opts *campaign.Options) {
-				// --resume compares this text with the one in the saved state, so its wording must not change.
-				opts.Corpus = fmt.Sprintf("%d nodes, plant=%s", f.Nodes, f.fault)
-				if f.Only != nil {
-					opts.Execs, opts.Duration = 1, 0
-				}
-			},
+		Name:      "schedule",
+		InProcess: true,
+		Engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
+			if env.Bugs.IsStored() { // otherwise a schedule depends only on its seed
+				f.Avoid = env.Bugs.Avoidance(f.Name())
+			}
+			return f, exit.Prefixed("fuzz schedule", f.open())
+		},
+		Adjust: func(_ campaign.Env, opts *campaign.Options) {
+			// --resume compares this text with the one in the saved state, so its wording must not change.
+			opts.Corpus = fmt.Sprintf("%d nodes, plant=%s", f.Nodes, f.fault)
+			if f.Only != nil {
+				opts.Execs, opts.Duration = 1, 0
+			}
 		},
 	})
 }

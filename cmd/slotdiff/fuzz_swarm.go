@@ -48,49 +48,47 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 			fl.Lookup("max-time").Usage = "stop after this time (1m if --execs is not given either)"
 			reduceFor(fl, fuzzing.SwarmReduceBudget)
 		},
-		Fuzzer: fuzzing.Fuzzer{
-			Name:         "swarm",
-			SelfChecking: true, ComparesNothing: true, NeedsNoSeeds: true,
-			Unsuited: func(env campaign.Env) error {
-				if env.Oracle == env.Target {
-					return errors.New("it compares answers only with --new, so a control has no noise to measure")
-				}
-				return nil
-			},
-			Engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
-				opts := swarm.Options{Describe: vocabulary.ForSwarm, File: file}
-				if env.Oracle == nil && file == "" {
-					opts.Describe = vocabulary.ForSwarmAlone
-				}
-				rules.New = env.ReferenceKind == refkind.OtherBuild
-				if err := rules.Check(); err != nil {
-					return nil, fmt.Errorf("fuzz swarm: %w", err)
-				}
-				if rules.AllowAdditions {
-					opts.AllowedFields = vocabulary.Added(ctx, env.Oracle, env.Target).Fields
-				}
-				if engine, err = swarm.Open(ctx, env, opts); err != nil {
-					return nil, fmt.Errorf("fuzz swarm: %w", err)
-				}
-				if rules.AllowAdditions {
-					engine.AllowAdditions()
-				}
-				return engine, nil
-			},
-			LeftOut: func() []string {
-				leftOut := engine.LeftOut
-				return leftOut
-			},
-			Adjust: func(_ campaign.Env, opts *campaign.Options) {
-				words := serverWords(opts)
-				if rules.AllowAdditions {
-					words = append(words, "--allow-additions")
-				}
-				engine.Adjust(opts, words...)
-				if opts.Execs == 0 {
-					opts.Duration = cmp.Or(opts.Duration, swarmDuration)
-				}
-			},
+		Name:         "swarm",
+		SelfChecking: true, ComparesNothing: true, NeedsNoSeeds: true,
+		Unsuited: func(env campaign.Env) error {
+			if env.Oracle == env.Target {
+				return errors.New("it compares answers only with --new, so a control has no noise to measure")
+			}
+			return nil
+		},
+		Engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
+			opts := swarm.Options{Describe: vocabulary.ForSwarm, File: file}
+			if env.Oracle == nil && file == "" {
+				opts.Describe = vocabulary.ForSwarmAlone
+			}
+			rules.New = env.ReferenceKind == refkind.OtherBuild
+			if err := rules.Check(); err != nil {
+				return nil, fmt.Errorf("fuzz swarm: %w", err)
+			}
+			if rules.AllowAdditions {
+				opts.AllowedFields = vocabulary.Added(ctx, env.Oracle, env.Target).Fields
+			}
+			if engine, err = swarm.Open(ctx, env, opts); err != nil {
+				return nil, fmt.Errorf("fuzz swarm: %w", err)
+			}
+			if rules.AllowAdditions {
+				engine.AllowAdditions()
+			}
+			return engine, nil
+		},
+		LeftOut: func() []string {
+			leftOut := engine.LeftOut
+			return leftOut
+		},
+		Adjust: func(_ campaign.Env, opts *campaign.Options) {
+			words := serverWords(opts)
+			if rules.AllowAdditions {
+				words = append(words, "--allow-additions")
+			}
+			engine.Adjust(opts, words...)
+			if opts.Execs == 0 {
+				opts.Duration = cmp.Or(opts.Duration, swarmDuration)
+			}
 		},
 	})
 }

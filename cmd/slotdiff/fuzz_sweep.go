@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/app/fuzzing"
 	"github.com/slotdiff/slotdiff/app/setup/vocabulary"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/sweep"
@@ -26,23 +25,21 @@ builds list. It combines directives such as appendonly and maxmemory-policy so t
 values is tried.`,
 		example:  "slotdiff fuzz sweep --seed random --max-time 5m",
 		parallel: "variants to run at once (default: depends on the CPU count)",
-		Fuzzer: fuzzing.Fuzzer{
-			Name:     "sweep",
-			Features: feature.All &^ feature.Debug,
-			LeftOut:  func() []string { return leftOut },
-			Engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
-				engine, refused, err := sweep.New(ctx, env)
-				if refused != nil {
-					leftOut = []string{"settings with which a side does not start: " + strings.Join(refused, ", ")}
-				}
-				if err != nil || env.ReferenceKind != refkind.OtherBuild {
-					return engine, err
-				}
-				reference := referenceOf(env)
-				builds := [2]oracle.Driver{env.Oracle, env.Target}
-				engine.DrawFrom(vocabulary.ForSweep(ctx, builds, reference.Lacks), reference)
-				return engine, nil
-			},
+		Name:     "sweep",
+		Features: feature.All &^ feature.Debug,
+		LeftOut:  func() []string { return leftOut },
+		Engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
+			engine, refused, err := sweep.New(ctx, env)
+			if refused != nil {
+				leftOut = []string{"settings with which a side does not start: " + strings.Join(refused, ", ")}
+			}
+			if err != nil || env.ReferenceKind != refkind.OtherBuild {
+				return engine, err
+			}
+			reference := referenceOf(env)
+			builds := [2]oracle.Driver{env.Oracle, env.Target}
+			engine.DrawFrom(vocabulary.ForSweep(ctx, builds, reference.Lacks), reference)
+			return engine, nil
 		},
 	})
 }

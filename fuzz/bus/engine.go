@@ -206,7 +206,7 @@ func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result)
 	for len(results) < firstStarts && ctx.Err() == nil {
 		ln.sides[1].stop()
 		r := e.compareOn(ctx, ln, ep.With(nil, ep.Met))
-		r = result{Stats: campaign.Stats{Restarts: r.Restarts}, candidate: r.candidate, failure: r.failure, err: r.err}
+		r = result{Restarts: r.Restarts, candidate: r.candidate, failure: r.failure, err: r.err}
 		found := r.candidate != nil || r.failure != nil || r.err != nil
 		e.submit(ctx, b, &r, func() {})
 		if results = append(results, r); found {
@@ -340,7 +340,7 @@ type result struct {
 // compareOn runs an episode on a lane. A difference is shrunk there, if it reproduces, and reported in any case. A crash or hang of the target is
 // left to the reducers, which need no oracle.
 func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r result) {
-	r = result{Stats: campaign.Stats{Digest: ep.Digest(), Held: ep.Held}, tokens: ep.Tokens}
+	r = result{Digest: ep.Digest(), Held: ep.Held, tokens: ep.Tokens}
 	started := ln.started
 	ln.omit, ln.masked, ln.dropped, ln.facts = e.omitted(), 0, 0, nil
 	f, err := ln.run(ctx, ep, false)

@@ -169,11 +169,11 @@ func (e fixedEpisodes) Name() string { return e.engine.Name() }
 func (e fixedEpisodes) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
 	var mu sync.Mutex
 	var found []triage.Candidate
-	b := &batch{Episode: campaign.Episode{Report: func(c triage.Candidate) {
+	b := &batch{Report: func(c triage.Candidate) {
 		mu.Lock()
 		defer mu.Unlock()
 		found = append(found, c)
-	}}}
+	}}
 	var results []result
 	for _, ep := range e.episodes {
 		r := e.engine.compareOn(ctx, e.engine.lanes[0], ep)

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
-	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -16,7 +15,7 @@ func (e *Engine) explainFault(ep *busgen.Episode) {
 		return
 	}
 	ep.Fault.AttachCase(func() []byte {
-		out := &outcome{soloInput: soloInput{met: ep.Met, steps: ep.Script().Steps}}
+		out := &outcome{met: ep.Met, steps: ep.Script().Steps}
 		return scenario.Format(soloCase(out, ep.Seed, &e.gaps))
 	})
 }
@@ -26,7 +25,7 @@ func (e *Engine) explainFault(ep *busgen.Episode) {
 func (e *Engine) followFault(ctx context.Context, ep *busgen.Episode) result {
 	e.explainFault(ep)
 	if _, limited := e.env.Target.(oracle.Limited); limited || len(e.solos) == 0 {
-		return result{Stats: campaign.Stats{Held: map[string]uint64{busgen.FailedBefore: ep.Packets()}}}
+		return result{Held: map[string]uint64{busgen.FailedBefore: ep.Packets()}}
 	}
 	ln, err := newSolo(e.env.Target, &e.gaps, &e.underway)
 	if err != nil {

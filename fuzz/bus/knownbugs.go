@@ -88,7 +88,7 @@ func attempts(c *scenario.Case) int {
 // the reference afterward.
 func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case) (r result) {
 	if hold := e.quirks.HeldBy(c); hold != "" {
-		return result{Stats: campaign.Stats{Held: map[string]uint64{"quirk:" + hold: 1}}}
+		return result{Held: map[string]uint64{"quirk:" + hold: 1}}
 	}
 	var reference sync.WaitGroup
 	var ofReference []cause.Cause

@@ -70,7 +70,7 @@ var sideNames = [2]string{"oracle", "target"}
 func newLane(o, t oracle.Driver, g *gaps, p *execute.Proofs, corrupts *atomic.Bool, known *quirks.List) (*lane, error) {
 	ln := &lane{proven: p, corrupts: corrupts, quirks: known, gaps: g}
 	for i, d := range []oracle.Driver{o, t} {
-		ln.sides[i] = &side{name: sideNames[i], driver: d, gaps: g, newLink: make(chan struct{}), Bindings: busgen.Bindings{Ports: &ln.ports}}
+		ln.sides[i] = &side{name: sideNames[i], driver: d, gaps: g, newLink: make(chan struct{}), Ports: &ln.ports}
 	}
 	if err := ln.open(ln.sides[:]...); err != nil {
 		ln.close()

@@ -75,11 +75,11 @@ func ignoring(c string) slip {
 func sent(t *testing.T, net *slippingNetwork, send func(context.Context, *batch) []result) (stats campaign.Stats, found []triage.Candidate) {
 	t.Helper()
 	var mu sync.Mutex
-	b := &batch{Episode: campaign.Episode{Report: func(c triage.Candidate) {
+	b := &batch{Report: func(c triage.Candidate) {
 		mu.Lock()
 		defer mu.Unlock()
 		found = append(found, c)
-	}}}
+	}}
 	stats, err := sum(t.Context(), send(transport.WithDialer(t.Context(), net.dial), b))
 	if err != nil {
 		t.Fatal(err)

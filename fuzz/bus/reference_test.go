@@ -85,7 +85,7 @@ func TestCrashDuringAReductionHasItsInput(t *testing.T) {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	var found []triage.Candidate
-	b := &batch{Episode: campaign.Episode{Report: func(c triage.Candidate) { found = append(found, c) }}}
+	b := &batch{Report: func(c triage.Candidate) { found = append(found, c) }}
 	e.submit(t.Context(), b, &result{failure: out}, func() {})
 	b.pending.Wait()
 	if len(found) != 2 || !strings.Contains(found[1].Note, stray) || found[1].Case == nil || found[1].Asked == nil || found[1].Asked.IsInherited() {
@@ -428,7 +428,7 @@ func TestCrashBeforeTheTimeLimit(t *testing.T) {
 func TestPacketsOfAnUnfinishedEpisodeAreNotEqual(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	st, _ := sum(over, []result{{Stats: campaign.Stats{Packets: 100}}, {Stats: campaign.Stats{Packets: 7}, err: over.Err()}})
+	st, _ := sum(over, []result{{Packets: 100}, {Packets: 7, err: over.Err()}})
 	if st.Packets != 107 || st.Stopped != 7 {
 		t.Errorf("%d packets, %d stopped", st.Packets, st.Stopped)
 	}

@@ -32,7 +32,7 @@ func (f *failure) outcome(e *busgen.Episode) *outcome {
 	if f.kind != causekey.TargetCrash && f.kind != causekey.TargetHang {
 		return &outcome{}
 	}
-	return &outcome{soloInput: soloInput{met: e.Met, steps: upTo(e, f).Script().Steps}, Violation: f.failed, log: f.log, seed: e.Seed}
+	return &outcome{met: e.Met, steps: upTo(e, f).Script().Steps, Violation: f.failed, log: f.log, seed: e.Seed}
 }
 
 // shrink removes the ops that a failure does not need. It runs on the same lane, where an episode costs only a tick. It returns the

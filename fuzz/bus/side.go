@@ -203,7 +203,7 @@ func (s *side) fold(text string) string {
 
 // lone returns the node as package state reads it.
 func (s *side) lone() state.Lone {
-	n := state.Lone{Node: state.Node{Name: "a", Conn: s.client}, ID: string(s.ID[:]), Fold: s.fold, Keyless: true}
+	n := state.Lone{Name: "a", Conn: s.client, ID: string(s.ID[:]), Fold: s.fold, Keyless: true}
 	if s.driver.Capabilities().Has(oracle.CapFiles) && s.gaps.savesConf() {
 		n.NodesConf = func() ([]byte, error) { return s.node.ReadFile("nodes.conf") }
 	}

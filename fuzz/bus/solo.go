@@ -89,7 +89,7 @@ const (
 // unopenedSolo returns a lane whose actors have no ports yet.
 func unopenedSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) *solo {
 	ln := &solo{sent: sent}
-	ln.s = &side{name: "target", driver: target, gaps: g, anyID: true, newLink: make(chan struct{}), Bindings: busgen.Bindings{Ports: &ln.ports}}
+	ln.s = &side{name: "target", driver: target, gaps: g, anyID: true, newLink: make(chan struct{}), Ports: &ln.ports}
 	copy(ln.s.Mark[:], busgen.Mark)
 	return ln
 }
@@ -105,7 +105,7 @@ func newSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) (*solo, error) 
 
 // run starts a server, performs a soloInput and stops the server. An error comes from the harness or from ctx.
 func (ln *solo) run(ctx context.Context, t soloInput) (*outcome, error) {
-	s, out := ln.s, &outcome{soloInput: soloInput{met: t.met, drain: t.drain}}
+	s, out := ln.s, &outcome{met: t.met, drain: t.drain}
 	defer s.stop()
 	if err := ln.begin(ctx); err != nil {
 		return out, err

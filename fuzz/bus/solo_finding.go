@@ -15,7 +15,7 @@ import (
 
 // episode runs a solo episode. The state is checked at its end unless it breaks a rule that is known to corrupt it.
 func (ln *solo) episode(ctx context.Context, e *busgen.Episode, tainting map[string]bool) (r result) {
-	r = result{Stats: campaign.Stats{Digest: e.Digest(), Held: e.Held}, tokens: map[string]bool{}}
+	r = result{Digest: e.Digest(), Held: e.Held, tokens: map[string]bool{}}
 	t := soloInput{met: e.Met, steps: e.Script().Steps, end: true}
 	for i := range t.steps {
 		if st := &t.steps[i]; !st.Fence && st.Op < len(e.Ops) {

@@ -38,8 +38,8 @@ func TestTriggerOfACrashIsLeftOut(t *testing.T) {
 				continue
 			}
 			crashes++
-			out := &outcome{soloInput: soloInput{steps: steps[:i+1]}, Violation: record.Violation{Check: record.Crash}}
-			s.learn(bus.Redis, out, &outcome{soloInput: soloInput{steps: steps[i : i+1]}, Violation: out.Violation, reduced: true}, &triage.Candidate{})
+			out := &outcome{steps: steps[:i+1], Check: record.Crash}
+			s.learn(bus.Redis, out, &outcome{steps: steps[i : i+1], Violation: out.Violation, reduced: true}, &triage.Candidate{})
 			if s.repeated(bus.Redis, out) == nil {
 				t.Errorf("%s: the same crash would be reduced again", name)
 			}
@@ -68,7 +68,7 @@ func TestFatalHazardIsLeftOut(t *testing.T) {
 	}
 	var s steering
 	before, _ := met(s.detour())
-	out := &outcome{soloInput: soloInput{steps: []busgen.Step{{Hazards: []busgen.Hazard{fatal}}}}, Violation: record.Violation{Check: record.Hang}}
+	out := &outcome{steps: []busgen.Step{{Hazards: []busgen.Hazard{fatal}}}, Check: record.Hang}
 	s.learn(bus.Redis, out, out, nil)
 	if after, related := met(s.detour()); before == 0 || after > 0 || related == 0 {
 		t.Errorf("%d times before and %d times after, and %d times in other circumstances", before, after, related)
@@ -78,10 +78,10 @@ func TestFatalHazardIsLeftOut(t *testing.T) {
 // A hazard that kills the server only later is left out in all circumstances.
 func TestDelayedCrashBansTheRule(t *testing.T) {
 	trigger := busgen.Step{Frame: []byte("packet"), Hazards: []busgen.Hazard{{Rule: "forgets-itself", Circumstances: "PING from a master"}}}
-	small := &outcome{soloInput: soloInput{steps: []busgen.Step{trigger}}, Violation: record.Violation{Check: record.Crash}, reduced: true}
+	small := &outcome{steps: []busgen.Step{trigger}, Check: record.Crash, reduced: true}
 	for _, later := range [][]busgen.Step{nil, {{Frame: []byte("harmless")}}} {
 		var s steering
-		s.learn(bus.Redis, &outcome{soloInput: soloInput{steps: append([]busgen.Step{trigger}, later...)}, Violation: record.Violation{Check: record.Crash}}, small, nil)
+		s.learn(bus.Redis, &outcome{steps: append([]busgen.Step{trigger}, later...), Check: record.Crash}, small, nil)
 		if banned := s.detour().Rules["forgets-itself"]; banned != (later != nil) {
 			t.Errorf("a crash %d steps after the hazard: the rule is banned: %v", len(later), banned)
 		}

@@ -4,14 +4,13 @@ import (
 	"context"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
-	"github.com/slotdiff/slotdiff/fuzz/campaign"
 )
 
 // sweep sends the target one packet for each reject rule, so that a campaign reaches every rule with its first packets whatever its seed.
 // Each packet comes from a stranger on a new link. If the target fails, the sweep continues on a new server, and failures has the outcome.
 func (e *Engine) sweep(ctx context.Context) (r result, failures []*outcome) {
 	steps, held := busgen.Sweep(e.gaps.Dialect, e.quirks)
-	r = result{Stats: campaign.Stats{Held: held}, tokens: map[string]bool{}}
+	r = result{Held: held, tokens: map[string]bool{}}
 	for len(steps) > 0 {
 		out, err := e.solos[0].run(ctx, soloInput{steps: steps, drain: true})
 		r.Packets += out.packets

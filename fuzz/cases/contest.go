@@ -34,9 +34,9 @@ const (
 const contestRounds = 2
 
 func newContest(r *rand.Rand) []scenario.Step {
-	c := &contest{history: history{
+	c := &contest{
 		mutation: &mutation{Rand: r, c: &scenario.Case{Sections: []scenario.Section{{}}}}, nodes: []string{"a"}, subject: "a",
-	}}
+	}
 	c.form(r.IntN(3) > 0)
 	for range contestRounds {
 		for _, next := range c.protocol() {

@@ -30,7 +30,7 @@ func newBallots() *ballots {
 func idOf(name string) string { return strings.Repeat(name, 40) }
 
 func (b *ballots) send(typ bus.Type, from, to string, epoch uint64) *record.Violation {
-	p := &bus.Packet{Header: bus.Header{Type: typ, Sender: bus.IDFrom(idOf(from)), CurrentEpoch: epoch, ConfigEpoch: 1, Flags: bus.FlagMaster}}
+	p := &bus.Packet{Type: typ, Sender: bus.IDFrom(idOf(from)), CurrentEpoch: epoch, ConfigEpoch: 1, Flags: bus.FlagMaster}
 	if p.Slots = slot.Full(); from > "b" {
 		p.Flags, p.ReplicaOf = bus.FlagReplica, bus.IDFrom(idOf("f"))
 	}
@@ -125,8 +125,8 @@ func TestFailNeedsCurrentReports(t *testing.T) {
 	} {
 		b := newBallots()
 		gossip := &bus.Ping{Gossip: []bus.Gossip{{ID: suspect, Flags: c.suspect}}}
-		b.sendPacket(0, "b", "a", &bus.Packet{Header: bus.Header{Type: bus.TypePing, Flags: c.reporter}, Body: gossip}, true)
-		fail := &bus.Packet{Header: bus.Header{Type: bus.TypeFail}, Body: &bus.Fail{About: suspect}}
+		b.sendPacket(0, "b", "a", &bus.Packet{Type: bus.TypePing, Flags: c.reporter, Body: gossip}, true)
+		fail := &bus.Packet{Type: bus.TypeFail, Body: &bus.Fail{About: suspect}}
 		wantCause(t, b.sendPacket(c.age, "a", "b", fail, c.punctual), c.want)
 	}
 }
@@ -135,7 +135,7 @@ func TestReplacedMasterGivesUp(t *testing.T) {
 	for punctual, want := range map[bool]string{true: "keeps its slots", false: ""} {
 		b := newBallots()
 		b.Polled("b", viewOf("", idOf("a")+" :1@2 master - 0 0 0 connected\n"+idOf("c")+" :3@4 master - 0 0 7 connected 0-16383\n"))
-		ping := &bus.Packet{Header: bus.Header{Type: bus.TypePing, Slots: slot.Full()}, Body: &bus.Ping{}}
+		ping := &bus.Packet{Type: bus.TypePing, Slots: slot.Full(), Body: &bus.Ping{}}
 		for range maxOutdatedPackets {
 			wantCause(t, b.sendPacket(300*time.Millisecond, "a", "b", ping, punctual), "")
 		}
@@ -145,7 +145,7 @@ func TestReplacedMasterGivesUp(t *testing.T) {
 
 // fail sends a FAIL about a node, for which nobody has sent a report.
 func (b *ballots) fail(from, suspect string) *record.Violation {
-	p := &bus.Packet{Header: bus.Header{Type: bus.TypeFail, Sender: bus.IDFrom(idOf(from)), Flags: bus.FlagMaster}, Body: &bus.Fail{About: bus.IDFrom(idOf(suspect))}}
+	p := &bus.Packet{Type: bus.TypeFail, Sender: bus.IDFrom(idOf(from)), Flags: bus.FlagMaster, Body: &bus.Fail{About: bus.IDFrom(idOf(suspect))}}
 	return b.Sent(relay.TraceEvent{At: b.now, From: from, To: "c", Bytes: p.Seal().Append(nil)}, true)
 }
 

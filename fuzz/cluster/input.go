@@ -39,7 +39,7 @@ type input struct {
 }
 
 func (e *Engine) inputOf(s *sim.Schedule) input {
-	return input{Base: schedule.Base{Schedule: s}, engine: e, drawn: s}
+	return input{Schedule: s, engine: e, drawn: s}
 }
 
 // Virtual implements [subject.Input].

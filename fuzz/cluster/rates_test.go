@@ -19,7 +19,7 @@ func TestErrorRatesOfSchedules(t *testing.T) {
 	for _, check := range []record.Check{record.Crash, record.Converges} {
 		ratetest.Check(t, 200, func(t *testing.T, reference, target *ratetest.Build) bool {
 			e := fakeEngine(0)
-			e.oracle.Reference, e.opts.Schedule = true, &sim.Schedule{Setup: sim.Setup{Nodes: 3}}
+			e.oracle.Reference, e.opts.Schedule = true, &sim.Schedule{Nodes: 3}
 			e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
 				if map[bool]*ratetest.Build{true: reference, false: target}[side.Reference].Fails() {
 					return &record.Run{Violations: []*record.Violation{record.Violated(check, "gone", "")}}, nil

@@ -47,7 +47,7 @@ func (p *session) snapshot(ctx context.Context) (*difference, error) {
 	var errs [2]error
 	state.Settle(ctx, p.bed.settleTime, func() bool {
 		for i, s := range p.bed.sides {
-			n := state.Lone{Node: state.Node{Name: cmdgen.NodeName, Conn: s.admin}, ID: s.fold.word("$a.id"), Fold: s.fold.replace}
+			n := state.Lone{Name: cmdgen.NodeName, Conn: s.admin, ID: s.fold.word("$a.id"), Fold: s.fold.replace}
 			if p.bed.can(oracle.CapFiles) {
 				n.NodesConf = func() ([]byte, error) { return s.node.ReadFile("nodes.conf") }
 			}

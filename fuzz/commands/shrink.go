@@ -111,7 +111,7 @@ func (s *shrinker) settings() {
 	if len(s.topo.Config) == 0 || s.try(s.topo.WithConfig(nil), s.ops) {
 		return
 	}
-	for i := len(s.topo.Config) - 1; i >= 0; i-- {
+	for i := range slices.Backward(s.topo.Config) {
 		s.try(s.topo.WithConfig(slices.Delete(slices.Clone(s.topo.Config), i, i+1)), s.ops)
 	}
 }

@@ -35,7 +35,7 @@ func TestTargetWithoutBus(t *testing.T) {
 	var lines []string
 	e := newEngine(t, Options{
 		Oracle: redis, Target: target, Baseline: known, Commands: 3000, ShrinkBudget: -1,
-		Probed:   &runner.Probed{Server: feature.Server{Lacks: feature.Bus | feature.Scripts}},
+		Probed:   &runner.Probed{Lacks: feature.Bus | feature.Scripts},
 		Progress: func(line string) { lines = append(lines, line) },
 	})
 	stats, found, err := e.Episode(t.Context(), 1)
@@ -91,7 +91,7 @@ func TestCasesFitTheirLayout(t *testing.T) {
 			t.Errorf("%+v: the case needs %q:\n%s", tc, lacks, text)
 		}
 	}
-	if e := New(Options{Oracle: redis, Target: redis, Probed: &runner.Probed{Server: feature.Server{Lacks: fixed}}}); e.bed.layouts() != nil {
+	if e := New(Options{Oracle: redis, Target: redis, Probed: &runner.Probed{Lacks: fixed}}); e.bed.layouts() != nil {
 		t.Error("a target that can have no slots has a layout")
 	}
 }

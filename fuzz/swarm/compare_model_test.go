@@ -116,7 +116,7 @@ func (s *store) Run(_ context.Context, t *trace.Trace, _ drive.Options) (*drive.
 		if reply[0] == '-' {
 			c.errors++
 		}
-		if !deliver(res, answers.Answer{Place: answers.Place{Actor: step.Actor(), Step: i + 1}, Command: command, At: i + 1}, reply) {
+		if !deliver(res, answers.Answer{Actor: step.Actor(), Step: i + 1, Command: command, At: i + 1}, reply) {
 			return res, nil
 		}
 	}

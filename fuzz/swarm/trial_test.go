@@ -30,7 +30,7 @@ func crashIn(function string) *record.Violation {
 }
 
 func traceOf(commands ...string) *trace.Trace {
-	t := &trace.Trace{Setup: trace.Setup{Nodes: trace.Shapes[0]}}
+	t := &trace.Trace{Nodes: trace.Shapes[0]}
 	for _, c := range commands {
 		t.Steps = append(t.Steps, trace.Step{Node: trace.Master, Conn: "c", Verb: trace.Do, Args: strings.Fields(c)})
 	}

@@ -29,7 +29,7 @@ func (in caseInput) control(ctx context.Context, n int, unstable bool) subject.R
 	c, shifted := f.reduced, true
 	switch steps := c.StepList(); {
 	case n == 0 && t.targetHasOtherSetUp(c):
-		cfg.Target, cfg.Probed = cfg.Oracle, &runner.Probed{Server: feature.Server{Lacks: feature.Bus | feature.NodesConf}}
+		cfg.Target, cfg.Probed = cfg.Oracle, &runner.Probed{Lacks: feature.Bus | feature.NodesConf}
 	case n == 1 && steps[len(steps)-1].Actor == "wait":
 		hold := steps[len(steps)-1].Clone()
 		hold.Actor, hold.Words = "hold", append(hold.Words[:1], scenario.Lit("for="+passingState.String()))

@@ -124,7 +124,7 @@ func (p *Pair) narrow(c *scenario.Case, res *verdict.Result, at int) (*verdict.R
 	}
 	st := &out.Steps[at]
 	text, _, _ := strings.Cut(st.Text, "\n")
-	return out, named{Cause: cause.Cause{Kind: causekey.Divergence, Core: "at " + safetext.Fold(text), Title: string(res.OutcomeOf(st)) + " at " + text}}
+	return out, named{Kind: causekey.Divergence, Core: "at " + safetext.Fold(text), Title: string(res.OutcomeOf(st)) + " at " + text}
 }
 
 // shownIn narrows the result of a case to the step that has the judged difference. It returns nil if none has.

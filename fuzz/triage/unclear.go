@@ -167,7 +167,7 @@ func (t *Triage) waitedForCase(f *caseCause) register.Counts {
 	if f.cause.Kind.OfOracle() {
 		return register.Counts{}
 	}
-	got := &tracker.Bug{Cause: f.cause.Key(), Signature: f.cause.signature, Reproducer: tracker.Reproducer{Kind: tracker.Case}}
+	got := &tracker.Bug{Cause: f.cause.Key(), Signature: f.cause.signature, Kind: tracker.Case}
 	if r := f.candidate.rerun; r != nil && got.IsAnswer() && r.IsAnswer() { // [caseReplayer.bugNamedLike] has matched it under the stored name
 		return r.waited
 	}

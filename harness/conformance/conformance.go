@@ -26,7 +26,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/safetext"
-	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
 // Options say what is tested, and against what.
@@ -111,7 +110,7 @@ func open(t *testing.T, o Options) (*gate.Suite, error) {
 		return nil, err
 	}
 	s, err := g.Open(t.Context(), gate.Servers{
-		Oracle: cmp.Or(o.Oracle, gate.Recorded), Target: o.Target, Extras: process.Extras{Progress: func(line string) { t.Log(line) }},
+		Oracle: cmp.Or(o.Oracle, gate.Recorded), Target: o.Target, Progress: func(line string) { t.Log(line) },
 	})
 	if e, ok := errors.AsType[*gate.FlagError](err); ok {
 		e.Flag = map[string]string{"--oracle": "Options.Oracle", "--target": "Options.Target"}[e.Flag]

@@ -129,7 +129,7 @@ func (s *Summary) hits() map[string][]Hit {
 	}
 	for key, e := range causes { // no cause is dropped, even if its case does not list it
 		if i := slices.IndexFunc(s.Cases, func(c CaseEntry) bool { return c.Case == e.Case }); out[key] == nil && i >= 0 {
-			out[key] = []Hit{{Cause: verdict.Cause{Key: key, Title: e.Title, Line: e.Line, Known: verdict.Acceptance(e.Known)}, Of: e, In: &s.Cases[i]}}
+			out[key] = []Hit{{Key: key, Title: e.Title, Line: e.Line, Known: verdict.Acceptance(e.Known), Of: e, In: &s.Cases[i]}}
 		}
 	}
 	later := func(h Hit) int {

@@ -25,7 +25,7 @@ type incident struct {
 func failures(r *verdict.Result, side verdict.Source) (out []incident) {
 	for i := range r.Steps {
 		st := &r.Steps[i]
-		f := incident{Shown: Shown{Step: StepOf(st)}, step: st}
+		f := incident{Step: StepOf(st), step: st}
 		switch a := answerOf(st, side); {
 		case st.Verdict == verdict.Skip && failedSetUp(r, side):
 			f.Failure, f.timing = failure.SetUp, true
@@ -98,9 +98,10 @@ func (c *Case) tryFailure(ctx context.Context, o observation, f incident, accuse
 		got.Unfinished = got.step == nil && !reaches(r, side, f.Step)
 		return got.Shown
 	}
-	q := question{policy: c.policy(roundSize), control: verdict.Oracle, Observation: Observation{
+	q := question{
+		policy: c.policy(roundSize), control: verdict.Oracle,
 		Class: Fatal, MustReturn: f.timing, Reduced: c.Pair != nil,
-	}}
+	}
 	if f.timing {
 		q.Class = c.answerClass()
 	}

@@ -85,7 +85,7 @@ func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 // retry repeats the case until shows reports that a run has the problem again, at most limit times.
 func (c *Case) retry(ctx context.Context, o observation, limit int, shows func(*verdict.Result) bool) Tally {
 	read := func(r *verdict.Result) Sample { return Sample{Hit: shows(r)} }
-	return c.keep(c.try(ctx, o, question{Observation: Observation{Class: Broken}, policy: Retrying(limit), read: read}))
+	return c.keep(c.try(ctx, o, question{Class: Broken, policy: Retrying(limit), read: read}))
 }
 
 // keep saves a trial as evidence for the case's result, and returns its ruling with the counts.

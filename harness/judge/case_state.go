@@ -16,7 +16,7 @@ import (
 func (c *Case) Facts(ctx context.Context, res *verdict.Result, step *verdict.Step, all []state.Difference) (worst Tally, varying []state.Difference) {
 	o := observation{run: &verdict.Result{Steps: []verdict.Step{*step}}, step: step}
 	for i, d := range all {
-		q := question{Observation: Observation{Place: "final state: " + d.Want.Key(), Class: Difference}, control: verdict.Oracle}
+		q := question{Place: "final state: " + d.Want.Key(), Class: Difference, control: verdict.Oracle}
 		if q.policy, q.read = InRounds(roundSize), factsIn(all[i:i+1]); c.Pair != nil {
 			q.policy = c.policy(roundSize)
 		}
@@ -96,7 +96,7 @@ func (c *Case) tryEnd(ctx context.Context, o observation, shows func(*verdict.Re
 	}
 	retried := c.retry(ctx, o, c.Retries, shows)
 	t := c.keep(c.try(ctx, o, question{
-		Observation: Observation{Class: Difference, Exact: true}, policy: Policy{Thorough: true}, control: verdict.Oracle,
+		Class: Difference, Exact: true, policy: Policy{Thorough: true}, control: verdict.Oracle,
 		read: factsIn(state.Differences(o.step.Want, o.step.Target.Given())), settled: func() bool { return c.confirmedElsewhere(o) },
 	}))
 	if t.Ruling == Noise {
@@ -114,7 +114,7 @@ func (c *Case) Fields(ctx context.Context, res *verdict.Result, known *noise.Fie
 		anywhere := d
 		anywhere.Line = 0
 		o := observation{run: res, step: stepAt(res, d.Line)}
-		q := question{Observation: Observation{Place: d.String(), Class: Difference}, policy: ComparingRates(1)}
+		q := question{Place: d.String(), Class: Difference, policy: ComparingRates(1)}
 		q.settled = func() bool { return varies[anywhere] || known.Settled(d) }
 		q.read = func(r *verdict.Result) (s Sample) {
 			s.Reference.Answer, s.Target.Answer = d.In(r)

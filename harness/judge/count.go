@@ -71,14 +71,16 @@ func (t *Table) compareCounts() (tally Tally, more Request) {
 // Count rules on a counter, such as one in INFO, in which two builds differ at the end of a case. If the difference is confirmed, it adds the trial
 // to the case's result. settled, if not nil, reports whether another trial has made further runs needless.
 func (c *Case) Count(ctx context.Context, builds counts.Builds, s counts.Suspect, settled func() bool) Tally {
-	q := question{policy: ComparingRates(1), settled: settled}
-	q.Observation = Observation{Place: fmt.Sprintf("counter %s of %s", s.Name, s.Node), Class: Difference, Number: true}
-	q.read = func(r *verdict.Result) Sample {
-		g, differs, read := builds.Again(s.Gap, r)
-		if !read {
-			return Sample{}
-		}
-		return Sample{Reference: Shown{Answer: []string{fmt.Sprint(g.Want)}}, Target: Shown{Answer: []string{fmt.Sprint(g.Got)}}, Hit: differs}
+	q := question{
+		policy: ComparingRates(1), settled: settled,
+		Observation: Observation{Place: fmt.Sprintf("counter %s of %s", s.Name, s.Node), Class: Difference, Number: true},
+		read: func(r *verdict.Result) Sample {
+			g, differs, read := builds.Again(s.Gap, r)
+			if !read {
+				return Sample{}
+			}
+			return Sample{Reference: Shown{Answer: []string{fmt.Sprint(g.Want)}}, Target: Shown{Answer: []string{fmt.Sprint(g.Got)}}, Hit: differs}
+		},
 	}
 	t := c.try(ctx, observation{run: s.In, step: new(verdict.Step)}, q)
 	if t.Ruling == Confirmed {

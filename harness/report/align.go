@@ -1,6 +1,7 @@
 package report
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/sergi/go-diff/diffmatchpatch"
@@ -77,9 +78,9 @@ func common(a, b []string) [][2]int {
 	}
 	w := len(b) + 1
 	table := make([]int32, (len(a)+1)*w) // length of the best tail from (i, j)
-	for i := len(a) - 1; i >= 0; i-- {
-		for j := len(b) - 1; j >= 0; j-- {
-			if a[i] == b[j] {
+	for i, v := range slices.Backward(a) {
+		for j, v := range slices.Backward(b) {
+			if v == v {
 				table[i*w+j] = table[(i+1)*w+j+1] + 1
 			} else {
 				table[i*w+j] = max(table[(i+1)*w+j], table[i*w+j+1])

@@ -135,7 +135,7 @@ func areas(s *evidence.Summary, cases []*caseView, ids anchors) []areaView {
 		if !ok {
 			i = len(out)
 			index[name] = i
-			out = append(out, areaView{tally: tally{Name: name, Anchor: ids.add("area", name)}})
+			out = append(out, areaView{Name: name, Anchor: ids.add("area", name)})
 		}
 		a := &out[i]
 		a.count(c.Word)

@@ -98,7 +98,7 @@ func fold(rows []Row) []diffRow {
 			continue
 		}
 		if n := len(out); n == 0 || out[n-1].Equal == 0 {
-			out = append(out, diffRow{Row: Row{Kind: Same}})
+			out = append(out, diffRow{Kind: Same})
 		}
 		out[len(out)-1].Equal++
 	}

@@ -45,7 +45,7 @@ func packetRows(want, got []string) (rows []diffRow, same string) {
 	gotHeader, gotBody := fields(got)
 	var equal []string
 	add := func(name string, w, g *field) {
-		r := diffRow{Row: Row{Kind: Changed}, Label: name, Meaning: meanings[name]}
+		r := diffRow{Kind: Changed, Label: name, Meaning: meanings[name]}
 		switch {
 		case g == nil:
 			r.Kind, r.Want = Missing, []Span{{Text: safetext.EscapeAll(w.value), Mark: true}}

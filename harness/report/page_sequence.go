@@ -98,7 +98,7 @@ func (d *drawing) phase(p *evidence.Phase) {
 		return
 	}
 	if p.Title != "" {
-		d.messages = append(d.messages, diagramMessage{event: event{Phase: safetext.EscapeAll(p.Title)}})
+		d.messages = append(d.messages, diagramMessage{Phase: safetext.EscapeAll(p.Title)})
 	}
 	passed, bad := p.Passed, p.Bad
 	for len(passed)+len(bad) > 0 {

@@ -181,8 +181,8 @@ func differingWords(want, got string) (_, _ string) {
 		}
 		return want, got
 	}
-	for i := len(w) - 1; i >= 0; i-- {
-		if w[i] == g[i] {
+	for i, v := range slices.Backward(w) {
+		if v == g[i] {
 			w, g = slices.Delete(w, i, i+1), slices.Delete(g, i, i+1)
 		}
 	}

@@ -142,7 +142,7 @@ func scoreRows(s *evidence.Summary) (rows []scoreView) {
 		}
 		rows = append(rows, row)
 	}
-	other := scoreView{tally: tally{Name: otherRow}}
+	other := scoreView{Name: otherRow}
 	for _, c := range withoutProfile(s) {
 		other.count(wordOf(c))
 	}

@@ -68,7 +68,7 @@ func TestFinalSnapshotIsShownAfterAnotherDifference(t *testing.T) {
 	bad := []evidence.StepEntry{{Line: 4, Text: "a PING", Verdict: verdict.Fail}, {Text: causekey.Snapshot, Verdict: verdict.Fail}}
 	f := finding{
 		first: &evidence.CaseEntry{Verdict: verdict.Fail, Phases: []evidence.Phase{{Bad: bad}}},
-		hits:  evidence.Hits{{Cause: verdict.Cause{Subject: causekey.Snapshot}}},
+		hits:  evidence.Hits{{Subject: causekey.Snapshot}},
 	}
 	if _, step := f.step(); step.Text != causekey.Snapshot {
 		t.Errorf("got %+v", step)

@@ -141,7 +141,7 @@ func (cfg attempt) takesSnapshots() bool {
 
 // referenceAlone returns the configuration that runs a case on the reference, with the same input as in a run on both sides.
 func (cfg attempt) referenceAlone(c *scenario.Case) attempt {
-	alone := attempt{Config: Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: verdict.Strict, Omit: cfg.Omit, Starts: cfg.Starts}}
+	alone := attempt{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: verdict.Strict, Omit: cfg.Omit, Starts: cfg.Starts}
 	alone.Unrecorded, alone.SkipEnd, alone.asked, alone.reportsNoBreach = cfg.Unrecorded, cfg.SkipEnd, true, true
 	if cfg.referenceKind() == refkind.OtherBuild {
 		alone.ReferenceKind = refkind.OtherBuild

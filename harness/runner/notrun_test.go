@@ -52,7 +52,7 @@ func TestSetUp(t *testing.T) {
 		{"the probe knew that", map[string]string{"CLUSTER ADDSLOTSRANGE 7 8": "+OK\r\n"}, client.NoClusterInfo, verdict.Pass, 4},
 		{"a crash", map[string]string{"CLUSTER ADDSLOTSRANGE 7 8": "die"}, 0, verdict.Fail, 2},
 	} {
-		probed := &Probed{Server: feature.Server{Lacks: feature.NodesConf, Missing: tc.missing}}
+		probed := &Probed{Lacks: feature.NodesConf, Missing: tc.missing}
 		res := Run(t.Context(), parseCase(t, formThenRead), Config{Target: faketest.New(tc.answers), Probed: probed, Causes: acceptAll})
 		if res.Verdict != tc.verdict || len(res.Steps) != tc.steps || res.NotRun != (tc.verdict == verdict.Skip) {
 			t.Errorf("%s: %s after %d steps, not run %v (%s); want %s after %d", tc.what, res.Verdict, len(res.Steps), res.NotRun, res.Cause, tc.verdict, tc.steps)
@@ -63,7 +63,7 @@ func TestSetUp(t *testing.T) {
 func TestUnusableReplyIsADifference(t *testing.T) {
 	c := parseCase(t, "node a\n----\nok\n\na INFO stats | hits\n----\nhits:0\n\na PING\n----\n+PONG\n")
 	target := faketest.New(map[string]string{"INFO STATS": ":1\r\n"})
-	cfg := Config{Target: target, Probed: &Probed{Server: feature.Server{Lacks: feature.NodesConf}}}
+	cfg := Config{Target: target, Probed: &Probed{Lacks: feature.NodesConf}}
 	wantResult(t, Run(t.Context(), c, cfg), verdict.Fail, "a pipe takes")
 	cfg.Causes = acceptAll
 	if res := Run(t.Context(), c, cfg); res.Verdict != verdict.Known || res.EndedEarly == "" {
@@ -100,7 +100,7 @@ func TestMissingFeature(t *testing.T) {
 func TestInvariantsUseOnlyWhatTheServerHas(t *testing.T) {
 	const unknown = "-ERR unknown command\r\n"
 	bare := map[string]string{"CLUSTER MYID": unknown, "ROLE": unknown, "CLUSTER COUNTKEYSINSLOT 12182": unknown}
-	probed := &Probed{Server: feature.Server{Lacks: feature.NodesConf, Missing: client.NoClusterMyID | client.NoRole | client.NoCountKeysInSlot}}
+	probed := &Probed{Lacks: feature.NodesConf, Missing: client.NoClusterMyID | client.NoRole | client.NoCountKeysInSlot}
 	cfg := Config{Target: faketest.New(bare), Probed: probed}
 	wantResult(t, Run(t.Context(), parseCase(t, setGet), cfg), verdict.Pass, "")
 	bare["INFO REPLICATION"] = bulk("role:slave\r\n")

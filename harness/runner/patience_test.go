@@ -27,7 +27,7 @@ func TestPatienceEnds(t *testing.T) {
 
 func TestPatienceNeedsExplore(t *testing.T) {
 	for _, cfg := range []Config{{Patience: time.Minute}, {Explore: true}} {
-		if got := (&run{prepared: prepared{c: &verb.Case{Case: new(scenario.Case)}}, cfg: attempt{Config: cfg}}).execution(t.Context()).Patience; got != 0 {
+		if got := (&run{c: &verb.Case{Case: new(scenario.Case)}, cfg: attempt{Config: cfg}}).execution(t.Context()).Patience; got != 0 {
 			t.Errorf("patience is %v with %+v", got, cfg)
 		}
 	}

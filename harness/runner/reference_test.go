@@ -96,7 +96,7 @@ func TestOnlyRedisIsTrusted(t *testing.T) {
 	} {
 		c := parseCase(t, "node a\n----\nok\n")
 		c.Header.Recorded, c.Loose = tc.id.Short(), false
-		if got := (attempt{Config: Config{TrustRecording: true}}).trusts(c, versioned{nil, tc.id}); got != tc.want {
+		if got := (attempt{TrustRecording: true}).trusts(c, versioned{nil, tc.id}); got != tc.want {
 			t.Errorf("%s: trusted is %v", tc.id.Short(), got)
 		}
 	}
@@ -110,7 +110,7 @@ func TestSideAloneGetsTheChecksAtTheEnd(t *testing.T) {
 		d := faketest.New(map[string]string{"(restart)": "corrupted"})
 		d.Product = "valkey"
 		var trial judge.Case
-		attempt{Config: Config{Oracle: d, Target: d, Snapshot: true}}.equip(&trial, parseCase(t, text), nil)
+		attempt{Oracle: d, Target: d, Snapshot: true}.equip(&trial, parseCase(t, text), nil)
 		for side, res := range map[string]*verdict.Result{"oracle": trial.Reference(t.Context()), "target": trial.Target(t.Context())} {
 			if !strings.Contains(res.Cause, "does not start again") {
 				t.Errorf("%s, %q: %s %s", side, text, res.Verdict, res.Cause)

@@ -19,7 +19,7 @@ func (r *run) input() register.Input {
 		File: func() (string, []byte) { return "repro" + scenario.Ext, text },
 		Repeat: func(ctx context.Context, d oracle.Driver) {
 			cfg := attempt{
-				Config:  Config{Target: d, Seed: first.Seed, Mode: verdict.Strict, Explore: first.Explore, Unrecorded: first.Unrecorded},
+				Target: d, Seed: first.Seed, Mode: verdict.Strict, Explore: first.Explore, Unrecorded: first.Unrecorded,
 				leftOut: first.leftOut, survivesOnly: true,
 			}
 			cfg.ReferenceKind = first.referenceKind() // even a side that runs alone is set up as in the comparison

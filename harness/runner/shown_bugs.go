@@ -42,7 +42,7 @@ func (cfg attempt) bugsWithoutReference(c *scenario.Case) bugs.Detectors {
 // confirmedBugs returns the bugs that the table of known bugs lists for the reference's version, except for those whose test case shows that this
 // build has the fix.
 func (cfg attempt) confirmedBugs(ctx context.Context) bugs.Detectors {
-	alone := attempt{Config: Config{Oracle: cfg.Oracle, Mode: verdict.Strict, Explore: true, SkipEnd: true, Starts: cfg.Starts}}
+	alone := attempt{Oracle: cfg.Oracle, Mode: verdict.Strict, Explore: true, SkipEnd: true, Starts: cfg.Starts}
 	return bugs.Detect(cfg.Oracle.Identity()).Confirmed(func(trial *scenario.Case) []string {
 		res := alone.run(ctx, trial)
 		if n := len(res.Steps); n == len(trial.StepList()) && !res.Steps[n-1].Faulty() {
@@ -55,7 +55,7 @@ func (cfg attempt) confirmedBugs(ctx context.Context) bugs.Detectors {
 // crashingBugs returns the known bugs whose test case crashes the reference, whatever its version. Two builds can be compared on a wrong answer, so
 // only the cells for crashes are left out between them.
 func (cfg attempt) crashingBugs(ctx context.Context) bugs.Detectors {
-	alone := attempt{Config: Config{Oracle: cfg.Oracle, Mode: verdict.Strict, Probed: cfg.Probed, SkipEnd: true, Starts: cfg.Starts, ReferenceKind: refkind.OtherBuild}}
+	alone := attempt{Oracle: cfg.Oracle, Mode: verdict.Strict, Probed: cfg.Probed, SkipEnd: true, Starts: cfg.Starts, ReferenceKind: refkind.OtherBuild}
 	return bugs.Crashing(func(trial *scenario.Case) bool {
 		return slices.ContainsFunc(alone.run(ctx, trial).Steps, func(st verdict.Step) bool {
 			return st.Faulty() && st.Oracle.Fault.Kind == verdict.FaultCrash

@@ -11,7 +11,7 @@ import (
 // These tests are about bugs of Redis that the core avoids, where no recorded case can show all of it.
 
 func voteOf(c byte, epoch uint64) *bus.Packet {
-	return (&bus.Packet{Header: bus.Header{Type: bus.TypeAuthAck, Sender: puppetID(c), CurrentEpoch: epoch}}).Seal()
+	return (&bus.Packet{Type: bus.TypeAuthAck, Sender: puppetID(c), CurrentEpoch: epoch}).Seal()
 }
 
 func TestVoteForTheLastAttemptDoesNotWinTheNext(t *testing.T) {
@@ -52,7 +52,7 @@ func TestWinnerDoesNotVoteInItsEpoch(t *testing.T) {
 		s.n.setFlags(r, flagReplica, flagMaster)
 		s.n.setMaster(r, v)
 		for _, epoch := range []uint64{won, won + 1} {
-			request := &bus.Packet{Header: bus.Header{Type: bus.TypeAuthRequest, Sender: r.id, ReplicaOf: v.id, CurrentEpoch: epoch}}
+			request := &bus.Packet{Type: bus.TypeAuthRequest, Sender: r.id, ReplicaOf: v.id, CurrentEpoch: epoch}
 			request.MFlags[0] = bus.MFlagForceAck
 			s.recv(s.accept(), request.Seal())
 			if voted := s.n.lastVoteEpoch == epoch; voted != (epoch > won) {

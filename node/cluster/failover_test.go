@@ -59,7 +59,7 @@ func TestElection(t *testing.T) {
 	if !s.asked() || s.n.currentEpoch != 4 || !strings.Contains(string(s.saved), "currentEpoch 4") {
 		t.Fatalf("no votes asked for after 1190 ms, or epoch %d not saved", s.n.currentEpoch)
 	}
-	ack := &bus.Packet{Header: bus.Header{Type: bus.TypeAuthAck, Sender: puppetID('v'), CurrentEpoch: 4}}
+	ack := &bus.Packet{Type: bus.TypeAuthAck, Sender: puppetID('v'), CurrentEpoch: 4}
 	s.recv(s.accept(), ack.Seal()) // v owns nothing: no vote
 	if s.n.myself.isMaster() {
 		t.Fatal("a master without slots voted")

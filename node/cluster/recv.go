@@ -66,7 +66,7 @@ func answeredRegardless(r bus.Rule) bool {
 // readsBeyond reports whether Redis reads beyond a frame that breaks rule r. It uses a length that wraps only if it knows the sender.
 func (n *Node) readsBeyond(l *link, frame []byte, r bus.Rule) bool {
 	if r == bus.RulePublishLengthWraps || r == bus.RuleModuleLengthWraps {
-		return n.senderOf(l, &bus.Packet{Header: bus.Header{Sender: frameSender(frame)}}) != nil
+		return n.senderOf(l, &bus.Packet{Sender: frameSender(frame)}) != nil
 	}
 	return r.Unsafe()
 }

@@ -44,9 +44,9 @@ func (s *stage) accept() LinkID {
 // packet is a PING in the name of puppet c.
 func packet(c byte, edit ...func(*bus.Packet, *bus.Ping)) *bus.Packet {
 	body := &bus.Ping{}
-	p := &bus.Packet{Header: bus.Header{
-		Type: bus.TypePing, Sender: puppetID(c), Port: 7050, CPort: 17050, Flags: flagMaster | bus.FlagMyself,
-	}, Body: body}
+	p := &bus.Packet{
+		Type: bus.TypePing, Sender: puppetID(c), Port: 7050, CPort: 17050, Flags: flagMaster | bus.FlagMyself, Body: body,
+	}
 	p.MFlags[0] = bus.MFlagExtData
 	for _, f := range edit {
 		f(p, body)
@@ -355,10 +355,10 @@ func TestVotes(t *testing.T) {
 			s.n.addReplica(m, r)
 			s.n.dial(r)
 			s.perform()
-			p := &bus.Packet{Header: bus.Header{
+			p := &bus.Packet{
 				Type: bus.TypeAuthRequest, Sender: puppetID('r'), ReplicaOf: puppetID('m'),
 				CurrentEpoch: 6, ConfigEpoch: 3, Slots: *m.owned(), Flags: flagReplica,
-			}}
+			}
 			c.edit(s, p)
 			s.logged()
 			s.wrote = nil

@@ -3,6 +3,7 @@ package rdb
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/listpack"
@@ -151,9 +152,9 @@ func (e *Encoder) appendBody(b []byte, o *store.Object, kind byte, packed []byte
 	case kind == typeZSet2:
 		b = appendLength(b, uint64(o.ZSet.Len()))
 		members := o.ZSet.All()
-		for i := len(members) - 1; i >= 0; i-- { // the highest first
-			b = e.appendString(b, []byte(members[i].Member))
-			b = binary.LittleEndian.AppendUint64(b, math.Float64bits(members[i].Score))
+		for _, member := range slices.Backward(members) { // the highest first
+			b = e.appendString(b, []byte(member.Member))
+			b = binary.LittleEndian.AppendUint64(b, math.Float64bits(member.Score))
 		}
 		return b
 	}

@@ -63,7 +63,7 @@ const (
 
 // stream reads a stream. Mirrors the streams of rdb.c:rdbLoadObject.
 func (in *input) stream(kind byte) *store.Object {
-	s := &stream.Stream{Idempotence: stream.Idempotence{Duration: 100, MaxEntries: 100}}
+	s := &stream.Stream{Duration: 100, MaxEntries: 100}
 	for n := in.count(); n > 0; n-- {
 		key := in.string()
 		if len(key) != 16 {

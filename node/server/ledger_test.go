@@ -44,7 +44,7 @@ func (n *testNode) exchange(p *bus.Packet) *bus.Packet {
 
 // oddName is a PING of a known node that claims a slot, and has a host name that Redis writes to a nodes.conf which it cannot read.
 func oddName(from bus.ID) *bus.Packet {
-	p := &bus.Packet{Header: bus.Header{Type: bus.TypePing, Sender: from, Port: 1, CPort: 2, ConfigEpoch: 1, Flags: bus.FlagMaster | bus.FlagMyself}}
+	p := &bus.Packet{Type: bus.TypePing, Sender: from, Port: 1, CPort: 2, ConfigEpoch: 1, Flags: bus.FlagMaster | bus.FlagMyself}
 	p.Slots.Add(7)
 	p.Body = &bus.Ping{Exts: []bus.Extension{bus.HostnameExt("x y")}}
 	return p

@@ -124,7 +124,7 @@ func TestDialFromUnavailableAddress(t *testing.T) {
 // Frames for a link that is still connecting count toward cluster-link-sendbuf-limit.
 func TestEarlyFramesCountAsQueued(t *testing.T) {
 	l := &link{id: 2}
-	s := &server{busState: busState{links: map[cluster.LinkID]*link{2: l}}}
+	s := &server{links: map[cluster.LinkID]*link{2: l}}
 	for range 3 {
 		s.sendFrames([]cluster.Send{{Link: 2, Frame: frame(bus.HeaderLen, 1)}})
 	}

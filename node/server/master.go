@@ -135,7 +135,7 @@ func (s *server) dropMaster() {
 }
 
 func (s *server) dialMaster(host string, port int, isRDBChannel bool) *masterLink {
-	m := &masterLink{dataLink: dataLink{done: make(chan struct{}, 1)}, isRDBChannel: isRDBChannel, ended: make(chan struct{})}
+	m := &masterLink{done: make(chan struct{}, 1), isRDBChannel: isRDBChannel, ended: make(chan struct{})}
 	s.dialInBackground(s.dialer(s.replTimeout()), host, port, func(nc *net.TCPConn, err error) any {
 		return func() { s.handleMasterDialed(m, nc, err) }
 	})

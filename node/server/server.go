@@ -86,9 +86,9 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 		ctx: ctx, ownsProcess: alone, log: log, clock: c, sockets: sockets, cfg: cfg, file: file,
 		gc:     newGCTuner(alone),
 		events: make(chan any, 256), stopped: make(chan struct{}),
-		clientState:   clientState{conns: map[*command.Client]*conn{}, overSoftLimit: map[*conn]bool{}, readBuf: make([]byte, readAtOnce)},
-		busState:      busState{links: map[cluster.LinkID]*link{}},
-		transferState: transferState{migrateSockets: migrateSockets{}, sending: map[*command.Client]*snapshotSend{}},
+		conns: map[*command.Client]*conn{}, overSoftLimit: map[*conn]bool{}, readBuf: make([]byte, readAtOnce),
+		links:          map[cluster.LinkID]*link{},
+		migrateSockets: migrateSockets{}, sending: map[*command.Client]*snapshotSend{},
 	}
 	if err := s.openDataDir(cfg.Text("dir")); err != nil {
 		log.warning("%v", err)

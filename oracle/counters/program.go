@@ -55,7 +55,7 @@ func inspect(path string) (*program, error) {
 	if err != nil && !errors.Is(err, elf.ErrNoSymbols) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	p := &program{Program: Program{Path: path}, entry: f.Entry, returnZero: returnZero[f.Machine]}
+	p := &program{Path: path, entry: f.Entry, returnZero: returnZero[f.Machine]}
 	addr := map[string]uint64{}
 	for _, s := range symbols {
 		addr[s.Name] = s.Value

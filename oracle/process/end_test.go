@@ -116,7 +116,7 @@ func TestToolIsKilled(t *testing.T) {
 	cmd.Wait()
 	// The next run removes what is left, and says so.
 	var said []string
-	d := open(t, process.Options{Binary: oracletest.Binary(t), Extras: process.Extras{Progress: func(s string) { said = append(said, s) }}})
+	d := open(t, process.Options{Binary: oracletest.Binary(t), Progress: func(s string) { said = append(said, s) }})
 	if err := d.Close(); err != nil {
 		t.Error(err)
 	}

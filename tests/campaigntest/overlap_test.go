@@ -36,7 +36,7 @@ func (e *overlapping) Begin(_ context.Context, ep campaign.Episode) func() (camp
 func TestCorpusIsUsedDuringTriage(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
-	e := &overlapping{fake: fake{t: t}, used: make(chan struct{})}
+	e := &overlapping{t: t, used: make(chan struct{})}
 	o := options(t, quiet())
 	o.Execs, o.Duration = 20, time.Minute
 	o.Triage.Target = fuzztest.BeforeStart(o.Triage.Target, func(ctx context.Context, _ int) {

@@ -86,7 +86,7 @@ func promotionNeedsFreshDataAndVotes(x *trial) {
 		}
 		link := cluster.Inbound(uint64(i + 1))
 		turn(cluster.LinkUp{Link: link, Local: meshIP(0), Peer: meshIP(from)})
-		p := &bus.Packet{Header: bus.Header{Sender: bus.IDFrom(meshID(from)), Type: bus.TypeAuthAck, CurrentEpoch: e, Port: 7000, CPort: 17000, Flags: bus.FlagMaster}, Body: &bus.Empty{}}
+		p := &bus.Packet{Sender: bus.IDFrom(meshID(from)), Type: bus.TypeAuthAck, CurrentEpoch: e, Port: 7000, CPort: 17000, Flags: bus.FlagMaster, Body: &bus.Empty{}}
 		if from == 0 { // the failed master sends nothing
 			continue
 		}
@@ -127,10 +127,10 @@ vars currentEpoch 9 lastVoteEpoch 0
 		current := w.Core.Epochs().Current
 		from := 2 + x.IntN(3) // 4 is a master
 		epoch, config := current-1+x.Uint64N(3), 2+x.Uint64N(3)
-		p := &bus.Packet{Header: bus.Header{
+		p := &bus.Packet{
 			Sender: bus.IDFrom(meshID(from)), Type: bus.TypeAuthRequest, CurrentEpoch: epoch, ConfigEpoch: config,
-			Port: uint16(7000 + from), CPort: uint16(17000 + from), Flags: bus.FlagReplica, ReplicaOf: bus.IDFrom(meshID(1)),
-		}, Body: &bus.Empty{}}
+			Port: uint16(7000 + from), CPort: uint16(17000 + from), Flags: bus.FlagReplica, ReplicaOf: bus.IDFrom(meshID(1)), Body: &bus.Empty{},
+		}
 		p.Slots.AddRange(4001, 8000)
 		if x.IntN(8) == 0 {
 			p.Slots.AddRange(8001, 8001) // owned by a master with config epoch 5

@@ -20,9 +20,9 @@ func (w *world) dialIn(n uint64) cluster.LinkID {
 
 // claim is a valid packet from a known master that would change the node's state.
 func claim(x *trial) *bus.Packet {
-	p := &bus.Packet{Header: bus.Header{
+	p := &bus.Packet{
 		Sender: bus.IDFrom(inprocess.NodeID(2)), CurrentEpoch: 100, ConfigEpoch: 100, Port: 7002, CPort: 17002, Flags: bus.FlagMaster,
-	}}
+	}
 	p.Slots = slot.Full()
 	switch x.IntN(3) {
 	case 0:

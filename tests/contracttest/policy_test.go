@@ -61,9 +61,9 @@ func onlyAllowedDefensesDeviate(x *trial) {
 	for i := range 1 + x.IntN(3*budget) {
 		o := odd[x.IntN(len(odd))]
 		body := &bus.Ping{}
-		p := &bus.Packet{Header: bus.Header{
-			Sender: bus.IDFrom(inprocess.NodeID(2)), Type: bus.TypePing, Port: 7002, CPort: 17002, Flags: bus.FlagMaster, CurrentEpoch: 9,
-		}, Body: body}
+		p := &bus.Packet{
+			Sender: bus.IDFrom(inprocess.NodeID(2)), Type: bus.TypePing, Port: 7002, CPort: 17002, Flags: bus.FlagMaster, CurrentEpoch: 9, Body: body,
+		}
 		o.edit(p, body)
 		frame := p.Seal().Append(nil)
 		x.given("%s", o.name)

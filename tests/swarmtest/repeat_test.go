@@ -90,7 +90,7 @@ func BenchmarkTurn(b *testing.B) {
 	p := virtualPool(b, oracletest.Redis(b))
 	const pings = 20000
 	step := trace.Step{Node: trace.Master, Conn: "c", Verb: trace.Do, Args: ping}
-	tr := &trace.Trace{Setup: trace.Setup{Nodes: trace.Shapes[0]}, Steps: slices.Repeat([]trace.Step{step}, pings)}
+	tr := &trace.Trace{Nodes: trace.Shapes[0], Steps: slices.Repeat([]trace.Step{step}, pings)}
 	var inReal, inVirtual time.Duration
 	for b.Loop() {
 		began := time.Now()

@@ -113,7 +113,7 @@ func TestPageAndScriptOfAServerWithFlags(t *testing.T) {
 	defer opened.Close()
 	s, v := vocabulary.ForSwarm(t.Context(), opened.Target)[0], &record.Violation{Check: record.Crash}
 	steps := parse(t, "nodes master\nmaster/c do DEBUG SEGFAULT\n")
-	bug := tracker.Bug{Reproducer: tracker.Reproducer{Kind: tracker.Trace, Page: show.Page(&drive.Result{Trace: steps}, v, s)}}
+	bug := tracker.Bug{Kind: tracker.Trace, Page: show.Page(&drive.Result{Trace: steps}, v, s)}
 	if page := string(bug.Files()[0].Data); !strings.Contains(page, "--target 'cmd:./my-server"+flags+"'") {
 		t.Errorf("the page lacks the flags:\n%s", page)
 	}

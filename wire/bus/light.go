@@ -68,9 +68,10 @@ func parseLight(b []byte) (*Packet, error) {
 		return nil, err
 	}
 	v := View(b)
-	p := &Packet{Light: true, Header: Header{
-		Sig: [4]byte(b), TotLen: v.TotLen(), Ver: v.Ver(), Port: v.Port(), Type: v.BaseType(), Count: uint16(v.Count()),
-	}}
+	p := &Packet{
+		Light: true,
+		Sig:   [4]byte(b), TotLen: v.TotLen(), Ver: v.Ver(), Port: v.Port(), Type: v.BaseType(), Count: uint16(v.Count()),
+	}
 	p.Body = p.newBody()
 	if err := p.Body.decode(&p.Header, bytes.Clone(b[LightHeaderLen:])); err != nil {
 		err.Offset -= HeaderLen - LightHeaderLen

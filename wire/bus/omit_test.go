@@ -65,7 +65,7 @@ func TestOmitAddress(t *testing.T) {
 	if err != nil || o.String() != "field=ip" || !(bus.Omit{}).Join(o).IP {
 		t.Fatalf("%q, %v", o, err)
 	}
-	frame := (&bus.Packet{Header: bus.Header{IP: bus.IPFrom("127.0.0.1")}}).Seal().Append(nil)
+	frame := (&bus.Packet{IP: bus.IPFrom("127.0.0.1")}).Seal().Append(nil)
 	if p, err := bus.Parse(o.Apply(frame)); err != nil || p.IP != (bus.IP{}) {
 		t.Errorf("%v, %v", p, err)
 	}

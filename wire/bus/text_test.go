@@ -134,7 +134,7 @@ func TestUnmarshalTextErrorsNameTheLine(t *testing.T) {
 }
 
 func TestMarshalTextRefusesAStrangeBody(t *testing.T) {
-	p := bus.Packet{Header: bus.Header{Type: bus.TypeFail}, Body: &bus.Ping{}}
+	p := bus.Packet{Type: bus.TypeFail, Body: &bus.Ping{}}
 	if text, err := p.MarshalText(); err == nil {
 		t.Errorf("%s", text)
 	}

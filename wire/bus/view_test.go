@@ -9,10 +9,11 @@ import (
 
 // What a view reads and writes is what the codec does.
 func TestView(t *testing.T) {
-	pkt := &bus.Packet{Header: bus.Header{
+	pkt := &bus.Packet{
 		Port: 1, Type: bus.TypePong, CurrentEpoch: 2, ConfigEpoch: 3, Offset: 4, Sender: bus.IDFrom("a"), ReplicaOf: bus.IDFrom("b"),
 		IP: bus.IPFrom("127.0.0.1"), PPort: 5, CPort: 6, Flags: bus.FlagMaster, State: bus.StateFail, MFlags: bus.MFlags{bus.MFlagPaused},
-	}, Body: &bus.Ping{Gossip: []bus.Gossip{{ID: bus.IDFrom("c"), Port: 7, CPort: 8, Flags: bus.FlagPFail}, {ID: bus.IDFrom("d")}}}}
+		Body: &bus.Ping{Gossip: []bus.Gossip{{ID: bus.IDFrom("c"), Port: 7, CPort: 8, Flags: bus.FlagPFail}, {ID: bus.IDFrom("d")}}},
+	}
 	frame := pkt.Seal().Append(nil)
 	v := bus.View(frame)
 	read := func() bus.Header {
@@ -34,7 +35,7 @@ func TestView(t *testing.T) {
 
 	var owned slot.Set
 	owned.Add(5)
-	from := &bus.Packet{Header: bus.Header{Port: 21, IP: bus.IPFrom("127.0.0.2"), PPort: 22, CPort: 23}}
+	from := &bus.Packet{Port: 21, IP: bus.IPFrom("127.0.0.2"), PPort: 22, CPort: 23}
 	change := func() {
 		v.SetPort(11)
 		v.SetType(bus.TypePing)

@@ -46,7 +46,7 @@ func record(t *testing.T, dir string) {
 	r.Note("view", 0)
 	r.Note("info", 0)
 	step(cluster.LinkUp{Link: 1})
-	step(cluster.Recv{Link: 1, Frame: (&bus.Packet{Header: bus.Header{Type: bus.TypePing, Sender: bus.ID([]byte(strings.Repeat("a", 40)))}}).Seal().Append(nil)})
+	step(cluster.Recv{Link: 1, Frame: (&bus.Packet{Type: bus.TypePing, Sender: bus.ID([]byte(strings.Repeat("a", 40)))}).Seal().Append(nil)})
 	step(cluster.Tick{})
 	q := cluster.Query{Keys: [][]byte{[]byte("foo")}, Present: func([]byte) bool { return true }}
 	r.Note(&q, 0)

@@ -94,7 +94,7 @@ func functionsOf(name string, f *linecov.File) []Function {
 		i, ok := index[line.Function]
 		if !ok {
 			i, index[line.Function] = len(out), len(out)
-			out = append(out, Function{Part: Part{Name: line.Function}, File: name, ModuleAPI: slices.Contains(moduleAPI, line.Function)})
+			out = append(out, Function{Name: line.Function, File: name, ModuleAPI: slices.Contains(moduleAPI, line.Function)})
 			if !count(&out[i].Functions, cmp.Or(f.Functions[line.Function], &linecov.Function{}).Calls) {
 				out[i].NeverRun = []string{line.Function}
 			}

@@ -112,7 +112,7 @@ func (b *Base) Changes(ctx context.Context, p Profile, built time.Time) (*eviden
 }
 
 func (b *Base) compare(ctx context.Context, p Profile, built time.Time) (*comparison, error) {
-	c := &comparison{Changes: evidence.Changes{Since: b.Commit}, root: b.Root, files: b.filesOf(p), kinds: map[string]bool{".h": true}, built: built}
+	c := &comparison{Since: b.Commit, root: b.Root, files: b.filesOf(p), kinds: map[string]bool{".h": true}, built: built}
 	for name := range c.files {
 		c.kinds[path.Ext(name)] = true
 	}

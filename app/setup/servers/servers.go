@@ -14,7 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
-	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
 // None is the --oracle of a campaign without a reference.
@@ -78,7 +77,7 @@ func (f Flags) PrepareSimulator(ctx context.Context, file string) error {
 // Sides returns the options that open the servers. With --oracle none, the recording stands in as the reference. That is enough to run a finding,
 // because its case contains the expected answers.
 func (f Flags) Sides(progress func(string)) gate.Servers {
-	o := gate.Servers{Oracle: f.Oracle, Target: f.Target, Control: f.Control, Pace: f.Pace, Extras: process.Extras{Progress: progress}}
+	o := gate.Servers{Oracle: f.Oracle, Target: f.Target, Control: f.Control, Pace: f.Pace, Progress: progress}
 	if o.Oracle == None {
 		o.Oracle = gate.Recorded
 	}

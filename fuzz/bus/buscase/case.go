@@ -82,7 +82,7 @@ type writer struct {
 }
 
 func newWriter(e *busgen.Episode, t Target) *writer {
-	return &writer{e: e, target: t, linkStates: linkStates{dialect: e.Dialect}, dialed: map[busgen.Link]bool{}, c: &scenario.Case{
+	return &writer{e: e, target: t, dialect: e.Dialect, dialed: map[busgen.Link]bool{}, c: &scenario.Case{
 		Comments: []string{fmt.Sprintf("An episode of slotdiff fuzz bus, seed %d.", e.Seed)},
 		Header: scenario.Header{
 			Scenario: "FR-P2C-007-E009", Contract: "B09", Anchors: []string{"A12"}, Class: "adversarial",

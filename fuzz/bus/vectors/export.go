@@ -112,7 +112,7 @@ func dictionary() []byte {
 		}
 	}
 	for _, t := range []bus.Type{bus.TypePublish, bus.TypeModule, bus.TypePublishShard} {
-		add("light_"+t.String(), (&bus.Packet{Header: bus.Header{Type: t}, Light: true}).Seal().Append(nil)[bus.PrefixLen:bus.LightHeaderLen])
+		add("light_"+t.String(), (&bus.Packet{Type: t, Light: true}).Seal().Append(nil)[bus.PrefixLen:bus.LightHeaderLen])
 	}
 	for f := bus.FlagLightPublish; f <= bus.FlagPrimaryFailed; f <<= 1 {
 		add("flag_"+bus.Valkey.FlagsText(f), be.AppendUint16(nil, uint16(f|bus.FlagMyself)))

@@ -56,7 +56,7 @@ func TestWhatARegressionTestMissesOfARareRace(t *testing.T) {
 		{100, 200, verdict.Pass, 1},
 		{5, -1, verdict.Pass, 0},
 	} {
-		b := &tracker.Bug{Signature: failure.Crash("in f"), Reproducer: tracker.Reproducer{Kind: tracker.Trace, Hits: 1, Runs: tc.oneIn}}
+		b := &tracker.Bug{Signature: failure.Crash("in f"), Kind: tracker.Trace, Hits: 1, Runs: tc.oneIn}
 		target := &Target{replayer: racyTarget{failsAt: tc.failsAt}}
 		res, _ := target.Replay(t.Context(), &Bug{record: b}, 0).AsTest("race", nil, time.Time{})
 		if res.Verdict != tc.want || res.Counts().Facts[outcome.Undecided] != tc.undecided {

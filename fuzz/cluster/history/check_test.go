@@ -81,7 +81,7 @@ func TestReusedAddressesExcuseOnlyARepeatedMessage(t *testing.T) {
 // An isolated master is blamed only for the time in which it was seen to run.
 func TestIsolation(t *testing.T) {
 	for gap, want := range map[time.Duration]int{250 * time.Millisecond: 1, 5 * time.Second: 0} {
-		h := History{NodeTimeout: time.Second, Isolations: []Isolation{{Span: Span{To: time.Hour}}}}
+		h := History{NodeTimeout: time.Second, Isolations: []Isolation{{To: time.Hour}}}
 		for at := gap; at <= 10*time.Second; at += gap {
 			h.Ops = append(h.Ops, Op{Kind: Incr, Call: at, Return: at, Outcome: OK})
 		}

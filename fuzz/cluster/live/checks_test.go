@@ -95,7 +95,7 @@ func TestExposure(t *testing.T) {
 func TestWaivers(t *testing.T) {
 	var waivers Waivers
 	violations := func(reference bool, v *record.Violation) int {
-		c := &cluster{Side: Side{Reference: reference}, waivers: &waivers, abort: func() {}}
+		c := &cluster{Reference: reference, waivers: &waivers, abort: func() {}}
 		c.violate(v)
 		return len(c.run.Violations)
 	}

@@ -62,7 +62,7 @@ func (o *operator) noteLag(lagging *member, d time.Duration) {
 	defer o.mu.Unlock()
 	for _, m := range o.members {
 		if m.shard == lagging.shard {
-			o.lags = append(o.lags, history.Isolation{Node: m.index, Span: history.Span{From: o.now(), To: o.now() + d}})
+			o.lags = append(o.lags, history.Isolation{Node: m.index, From: o.now(), To: o.now() + d})
 		}
 	}
 }
@@ -85,7 +85,7 @@ func (o *operator) split(side sim.Hosts) (members []*member) {
 		}
 		// Only a node that cannot reach a majority, whichever nodes are promoted, is certainly isolated.
 		if len(shards[inside(m.index)]) <= o.setup.Masters/2 && !o.exposure.reshuffled && !m.down {
-			o.isolations = append(o.isolations, history.Isolation{Node: m.index, Span: history.Span{From: o.now(), To: forever}})
+			o.isolations = append(o.isolations, history.Isolation{Node: m.index, From: o.now(), To: forever})
 		}
 	}
 	return members

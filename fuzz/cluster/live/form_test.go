@@ -21,7 +21,7 @@ func (f meanwhile) Build(context.Context, topology.Topology) error {
 
 func TestFailNeedsAMajorityOnceTheClusterHasFormed(t *testing.T) {
 	ctx, o := scripted(t.Context(), t, "", nil)
-	packet := &bus.Packet{Header: bus.Header{Type: bus.TypeFail, Flags: bus.FlagMaster}, Body: &bus.Fail{}}
+	packet := &bus.Packet{Type: bus.TypeFail, Flags: bus.FlagMaster, Body: &bus.Fail{}}
 	lone := relay.TraceEvent{From: "a", To: "b", Bytes: packet.Seal().Append(nil)}
 	o.setup.Masters = 3
 	o.bus.Configure(o.timeout, o.setup.Masters)

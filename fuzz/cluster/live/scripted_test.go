@@ -44,7 +44,7 @@ func scripted(ctx context.Context, t *testing.T, node string, answers map[string
 	server := &Server{}
 	c := newOperator(&cluster{
 		load: workload.New(workload.Config{}),
-		Side: Side{Old: server, New: server}, setup: sim.Setup{Nodes: 3, Masters: 2}, began: time.Now(),
+		Old:  server, New: server, setup: sim.Setup{Nodes: 3, Masters: 2}, began: time.Now(),
 		bus: check.NewBus(clock.Time{}), net: newNetwork(&realWorld{}, clock.Time{}, 0),
 		abort: abort, sleep: func(ctx context.Context, _ time.Duration) bool { return ctx.Err() == nil }, timeout: calmTimeout,
 		tokens: map[string]bool{}, exposure: newExposure(2),

@@ -27,7 +27,7 @@ func (s *Server) TakeTurns(library string) { s.library = library }
 
 // ProbeSchedule returns the schedule that tests whether a server can run in virtual time. It only forms a small cluster.
 func ProbeSchedule() *sim.Schedule {
-	return &sim.Schedule{Setup: sim.Setup{Engine: plan.Virtual, Seed: 1, Nodes: plan.MinShards, Masters: plan.MinShards, Timeout: plan.CalmTimeout, Barrier: 1}}
+	return &sim.Schedule{Engine: plan.Virtual, Seed: 1, Nodes: plan.MinShards, Masters: plan.MinShards, Timeout: plan.CalmTimeout, Barrier: 1}
 }
 
 // Startable describes the server for a probe of virtual time that only starts the server, and runs no schedule.

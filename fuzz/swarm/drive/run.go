@@ -194,7 +194,7 @@ func (c *cluster) conclude(res *Result, err error) error {
 func (c *cluster) serve(ctx context.Context, t *trace.Trace, o Options, res *Result) error {
 	episodes, before := t.Episodes(), 0
 	for i, episode := range episodes {
-		r := &run{cluster: c, Result: Result{Trace: episode}, recording: ctx, before: before, conns: map[string]*conn{}}
+		r := &run{cluster: c, Trace: episode, recording: ctx, before: before, conns: map[string]*conn{}}
 		last := i == len(episodes)-1
 		if last {
 			r.options = o

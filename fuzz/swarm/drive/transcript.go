@@ -46,7 +46,7 @@ func (c *conn) expect(q *request) {
 	if q.lastCall != nil {
 		q = q.lastCall
 	}
-	a := answers.Answer{Place: answers.Place{Actor: c.actor, Step: q.step}, Command: strings.ToUpper(q.args[0])}
+	a := answers.Answer{Actor: c.actor, Step: q.step, Command: strings.ToUpper(q.args[0])}
 	if known := c.node.server.Catalog.Named(q.args); known != nil {
 		a.Command = known.MaskName()
 	}
@@ -58,7 +58,7 @@ func (c *conn) transcribe(raw []byte) {
 	if !c.run.transcribes() {
 		return
 	}
-	unasked := answers.Answer{Place: answers.Place{Kind: answers.Message, Actor: c.actor, Step: c.run.at}}
+	unasked := answers.Answer{Kind: answers.Message, Actor: c.actor, Step: c.run.at}
 	if raw == nil {
 		unasked.Kind = answers.Close
 	}

@@ -21,7 +21,7 @@ func TestRaceStaysOpenWhileItsStackShows(t *testing.T) {
 		{14, Yes, Fixed},
 	} {
 		stack := failure.Crash("signal 11 in f")
-		passing := &entry{Bug: &Bug{Status: Open, Signature: stack, Reproducer: Reproducer{Kind: Trace, Hits: tc.hits, Runs: 14}}, present: No}
+		passing := &entry{Bug: &Bug{Status: Open, Signature: stack, Kind: Trace, Hits: tc.hits, Runs: 14}, present: No}
 		c := &Collection{entries: []*entry{passing, {Bug: &Bug{Status: Open, Signature: stack}, present: tc.other}}}
 		c.closeIfFixed(passing)
 		if passing.Status != tc.want {

@@ -21,7 +21,7 @@ func TestSame(t *testing.T) {
 	const stack, wrong = "crash in f", "invariant replicas differ in the value of a list"
 	bug := func(s failure.Signature, inherited Answer, steps int, trigger ...string) *Bug {
 		text := fmt.Append(nil, s, steps, trigger)
-		return &Bug{Signature: s, Inherited: inherited, Reproducer: Reproducer{Kind: Trace, Text: text, Steps: steps, Trigger: trigger}}
+		return &Bug{Signature: s, Inherited: inherited, Kind: Trace, Text: text, Steps: steps, Trigger: trigger}
 	}
 	for name, row := range map[string]struct {
 		known, found *Bug
@@ -65,8 +65,8 @@ func TestSchedulesThatWereStoredUnderFormerNames(t *testing.T) {
 		"hang: a node stops answering":                                 {record.Violated(record.Hang, record.NoAnswer, ""), "hang"},
 	} {
 		cause := string(tc.now.Check.Kind(false)) + " cluster "
-		found := &Bug{Cause: cause + tc.now.Name(), Signature: tc.now.Signature(), Reproducer: Reproducer{Kind: Schedule, Text: []byte("another")}}
-		known := &Bug{Reproducer: Reproducer{Kind: Schedule}}
+		found := &Bug{Cause: cause + tc.now.Name(), Signature: tc.now.Signature(), Kind: Schedule, Text: []byte("another")}
+		known := &Bug{Kind: Schedule}
 		err := known.parseRecord("", []byte("bug 2\ncause: "+cause+former+"\nsignature: "+former))
 		if err != nil || known.Signature != found.Signature || !Same(known, found) || !known.IsShownBy(found) || effects[found.effect()] != tc.effect {
 			t.Errorf("%s is read as %q, %q, a %s: %v", former, known.Cause, known.Signature, effects[known.effect()], err)

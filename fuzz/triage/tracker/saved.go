@@ -43,7 +43,7 @@ func ReadFile(file string) (*Bug, error) {
 
 // OfText returns a reproducer as a bug, with what its comments say.
 func OfText(text []byte) *Bug {
-	b := &Bug{Reproducer: Reproducer{Kind: KindOf(text), Text: text, Seed: 1}}
+	b := &Bug{Kind: KindOf(text), Text: text, Seed: 1}
 	b.Steps = stepsIn(text)
 	if m := markedSignature.FindStringSubmatch(string(text)); m != nil {
 		b.Signature, b.Reduced = failure.Signature(m[2]), m[1] == subject.ReducedMark

@@ -62,7 +62,7 @@ func TestReplies(t *testing.T) {
 		{"COMMAND LIST", array(bulk("get")), array(bulk("get"), bulk("gained")), "reference-lacks"},
 	} {
 		reply := func(text string) *Transcript {
-			return transcript(Answer{Place: Place{Step: 1}, Command: c.command, At: 1, Text: text})
+			return transcript(Answer{Step: 1, Command: c.command, At: 1, Text: text})
 		}
 		if got := describe(Pair{Reference: reply(c.want), Target: reply(c.got), Added: addition.Names{Commands: []string{"GAINED"}, Fields: []string{"allowed"}}}); got != c.result {
 			t.Errorf("%s %q: %s, want %s", c.command, c.got, got, c.result)
@@ -71,10 +71,10 @@ func TestReplies(t *testing.T) {
 }
 
 func TestWhatElseAConnectionShows(t *testing.T) {
-	unasked := func(text string) Answer { return Answer{Place: Place{Kind: Message, Step: 2}, At: 2, Text: text} }
+	unasked := func(text string) Answer { return Answer{Kind: Message, Step: 2, At: 2, Text: text} }
 	a, b := unasked(array(bulk("message"), bulk("c"), bulk("a"))), unasked(">2\r\n"+bulk("invalidate")+"_\r\n")
 	replyAt := func(step int) Answer {
-		return Answer{Place: Place{Step: 1}, Command: "BLPOP", At: step, Text: "*-1\r\n"}
+		return Answer{Step: 1, Command: "BLPOP", At: step, Text: "*-1\r\n"}
 	}
 	for _, c := range []struct {
 		want, got []Answer
@@ -87,7 +87,7 @@ func TestWhatElseAConnectionShows(t *testing.T) {
 		{[]Answer{unasked("+1.000001 [0 lua] \"GET\"\r\n")}, []Answer{unasked("+2.000002 [0 lua] \"GET\"\r\n")}, "mask"},
 		{[]Answer{unasked(":1\r\n")}, []Answer{unasked(":2\r\n")}, "mask"}, // without its request, a wrong value is missed
 		{[]Answer{unasked(":1\r\n")}, []Answer{unasked("-ERR\r\n")}, "messages: another text"},
-		{nil, []Answer{{Place: Place{Kind: Close, Step: 2}, At: 2}}, "a connection: closed"},
+		{nil, []Answer{{Kind: Close, Step: 2, At: 2}}, "a connection: closed"},
 		{[]Answer{replyAt(3)}, []Answer{replyAt(2)}, "a reply: earlier"},
 		{[]Answer{replyAt(3)}, nil, "a reply: later"},
 		{[]Answer{replyAt(10)}, nil, string(outcome.AfterFailure)},
@@ -102,8 +102,8 @@ func TestWhatElseAConnectionShows(t *testing.T) {
 func TestClientThatIsWokenEarlyComesFirst(t *testing.T) {
 	run := func(wokenAt int, waited, read string) *Transcript {
 		return transcript(
-			Answer{Place: Place{Actor: "c2", Step: 3}, Command: "GET", At: 3, Text: read},
-			Answer{Place: Place{Actor: "c1", Step: 1}, Command: "WAIT", At: wokenAt, Text: waited},
+			Answer{Actor: "c2", Step: 3, Command: "GET", At: 3, Text: read},
+			Answer{Actor: "c1", Step: 1, Command: "WAIT", At: wokenAt, Text: waited},
 		)
 	}
 	for name, c := range map[string]struct {
@@ -127,7 +127,7 @@ func TestClientThatIsWokenEarlyComesFirst(t *testing.T) {
 // Both builds have lost a reply, so that of MEMORY USAGE stands in the place of another. A wrong value is then missed, and a wrong type is not.
 func TestRepliesAfterALostOne(t *testing.T) {
 	reply := func(text string) *Transcript {
-		t := transcript(Answer{Place: Place{Actor: "c", Step: 1}, Command: "HELLO", At: 2, Text: text})
+		t := transcript(Answer{Actor: "c", Step: 1, Command: "HELLO", At: 2, Text: text})
 		t.Unpaired = map[string]bool{"c": true}
 		return t
 	}
@@ -158,7 +158,7 @@ func TestReferenceAgainstItself(t *testing.T) {
 		{"SPOP", array(bulk("a")), array(bulk("z")), array(bulk("b"), bulk("c")), noise.SameSymptom},
 	} {
 		reply := func(text string) *Transcript {
-			return transcript(Answer{Place: Place{Step: 1}, Command: c.command, At: 1, Text: text})
+			return transcript(Answer{Step: 1, Command: c.command, At: 1, Text: text})
 		}
 		first := Pair{Reference: reply(c.want), Target: reply(c.got)}
 		found, _ := first.Compare()
@@ -175,8 +175,8 @@ func TestNumbersThatOnlyRealTimeMoves(t *testing.T) {
 		return bulk(fmt.Sprintf("id=3 addr=a:1 laddr=a:2 age=%d idle=0 flags=N cmd=get tot-net-out=%d\n", age, out))
 	}
 	run := func(memory, text string, second int64) *Transcript {
-		t := transcript(Answer{Place: Place{Step: 1}, Command: "MEMORY USAGE", At: 1, Text: memory})
-		t.Add(Answer{Place: Place{Step: 2}, Command: "CLIENT INFO", At: 2, Text: text})
+		t := transcript(Answer{Step: 1, Command: "MEMORY USAGE", At: 1, Text: memory})
+		t.Add(Answer{Step: 2, Command: "CLIENT INFO", At: 2, Text: text})
 		t.Times = map[Place]time.Time{{Step: 2}: time.Unix(second, 0)}
 		return t
 	}
@@ -198,7 +198,7 @@ func TestNumbersThatOnlyRealTimeMoves(t *testing.T) {
 // Another seed always answers at another instant. That must not hide that a number varies on the reference.
 func TestTimedNumberThatVariesOnTheReference(t *testing.T) {
 	run := func(seconds, instant int64) *Transcript {
-		t := transcript(Answer{Place: Place{Step: 1}, Command: "LASTSAVE", At: 1, Text: fmt.Sprintf(":%d\r\n", seconds)})
+		t := transcript(Answer{Step: 1, Command: "LASTSAVE", At: 1, Text: fmt.Sprintf(":%d\r\n", seconds)})
 		t.Times = map[Place]time.Time{{Step: 1}: time.UnixMilli(instant)}
 		return t
 	}
@@ -236,7 +236,7 @@ func TestEveryMaskForTheClockIsLifted(t *testing.T) {
 // The target has lost the reply of step 2, so that the next one takes its place.
 func TestStepsBeforeACheckThatOneBuildBreaks(t *testing.T) {
 	reply := func(step, at int, text string) Answer {
-		return Answer{Place: Place{Step: step}, Command: "GET", At: at, Text: text}
+		return Answer{Step: step, Command: "GET", At: at, Text: text}
 	}
 	reference := transcript(reply(1, 1, bulk("a")), reply(2, 2, bulk("b")), reply(3, 3, ":1\r\n"))
 	target := transcript(reply(1, 1, "$-1\r\n"), reply(2, 3, ":1\r\n"))

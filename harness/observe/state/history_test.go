@@ -37,7 +37,7 @@ func TestFirstShardIDIsUnknownOnlyWhileAPongIsOnItsWay(t *testing.T) {
 func TestCountersOfAReplicaCountFromZero(t *testing.T) {
 	for role, want := range map[string]string{"slave": "6", "master": "0"} {
 		info := Info{"role": role, "sent": "6"}
-		v := reading{Node: Node{Origin: Origin{info: info}}, Topology: Topology{Info: info}}
+		v := reading{Origin: Origin{info: info}, Info: info}
 		if got := v.counted("sent"); got != want {
 			t.Errorf("started as %s: %s, want %s", role, got, want)
 		}

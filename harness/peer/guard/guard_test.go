@@ -75,7 +75,7 @@ func TestStallNeedsTicksAndProcessorTime(t *testing.T) {
 }
 
 func TestLaws(t *testing.T) {
-	packet := (&bus.Packet{Header: bus.Header{Port: 7}}).Seal()
+	packet := (&bus.Packet{Port: 7}).Seal()
 	frame, other := packet.Append(nil), *packet
 	other.Port++
 	accepted, ignored := bus.Verdict{Action: bus.Accept}, bus.Verdict{Action: bus.Ignore}

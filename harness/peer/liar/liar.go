@@ -68,7 +68,7 @@ func (l *Fault) Client(c net.Conn) net.Conn {
 	if c = l.Also.Client(c); l.Reply == nil {
 		return c
 	}
-	return &client{rewriter: rewriter{Conn: c}, fault: l}
+	return &client{Conn: c, fault: l}
 }
 
 // Peer wraps a cluster-bus connection. A nil fault returns c.

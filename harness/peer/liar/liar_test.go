@@ -55,7 +55,7 @@ func TestClient(t *testing.T) {
 
 func TestPeer(t *testing.T) {
 	frame := func(typ bus.Type, epoch uint64) []byte {
-		p := &bus.Packet{Header: bus.Header{Type: typ, CurrentEpoch: epoch}, Body: new(bus.Ping)}
+		p := &bus.Packet{Type: typ, CurrentEpoch: epoch, Body: new(bus.Ping)}
 		return p.Seal().Append(nil)
 	}
 	l := &Fault{Packet: "PONG", Set: []string{"currentEpoch=0"}}

@@ -14,7 +14,7 @@ func packet(header string, gossip ...string) []byte {
 	for _, ip := range gossip {
 		body.Gossip = append(body.Gossip, bus.Gossip{IP: bus.IPFrom(ip)})
 	}
-	return (&bus.Packet{Header: bus.Header{IP: bus.IPFrom(header)}, Body: body}).Seal().Append(nil)
+	return (&bus.Packet{IP: bus.IPFrom(header), Body: body}).Seal().Append(nil)
 }
 
 func TestFrame(t *testing.T) {
@@ -46,7 +46,7 @@ func TestFrame(t *testing.T) {
 // However a stream is split, it is rejected exactly when a packet with a foreign address is completed.
 func TestStreamInPieces(t *testing.T) {
 	good, bad := packet("127.0.0.1", "::1"), packet("", "127.0.0.1", "10.0.0.1")
-	light := (&bus.Packet{Header: bus.Header{Type: bus.TypePublish}, Light: true}).Seal().Append(nil)
+	light := (&bus.Packet{Type: bus.TypePublish, Light: true}).Seal().Append(nil)
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 300 {
 		var s Stream

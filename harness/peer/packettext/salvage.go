@@ -39,7 +39,7 @@ func mend(v bus.View) (mended bus.View, rest []byte) {
 		mended.SetCount(v.Entries())
 		return mended, v[end:]
 	}
-	least := (&bus.Packet{Header: bus.Header{Type: v.Type()}}).Seal().Size()
+	least := (&bus.Packet{Type: v.Type()}).Seal().Size()
 	at, endsInText := lengthFields[v.Type()]
 	size := least
 	if endsInText || !v.Type().Known() {

@@ -21,7 +21,7 @@ func TestGossipTimes(t *testing.T) {
 		0: true, 1: true, uint32(now.Unix()): true, uint32(now.Unix()) - 3600: true,
 		uint32(now.UnixMilli()): false, uint32(now.Unix()) + 7*24*3600: false,
 	} {
-		pkt := bus.Packet{Header: bus.Header{Type: bus.TypePing, Sender: id}, Body: &bus.Ping{Gossip: []bus.Gossip{{ID: id, PongReceived: at}}}}
+		pkt := bus.Packet{Type: bus.TypePing, Sender: id, Body: &bus.Ping{Gossip: []bus.Gossip{{ID: id, PongReceived: at}}}}
 		if err := s.checkTimes(puppet.Event{Frame: pkt.Seal().Append(nil)}, now); (err == nil) != good {
 			t.Errorf("pong=%d: %v", at, err)
 		}

@@ -2,6 +2,7 @@ package execute
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/lazyre"
@@ -26,9 +27,9 @@ func refusal(id oracle.Identity, log string) Output {
 		}
 		return out
 	}
-	for i := len(lines) - 1; i >= 0; i-- {
-		if logStamp.MatchString(lines[i]) {
-			out.Lines = append(out.Lines, logMessage(lines[i]))
+	for _, line := range slices.Backward(lines) {
+		if logStamp.MatchString(line) {
+			out.Lines = append(out.Lines, logMessage(line))
 			break
 		}
 	}

@@ -3,6 +3,7 @@ package hexdump
 import (
 	"bytes"
 	"encoding/hex"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -195,8 +196,8 @@ func (r reading) line(rest string, want, width int) (straight, swapped []byte) {
 		return nil, nil
 	}
 	for _, asText := range []bool{true, false} {
-		for i := len(seen) - 1; i >= 0; i-- {
-			s := seen[i]
+		for _, s := range slices.Backward(seen) {
+
 			if width > 0 && len(s.straight) > width {
 				continue
 			}
