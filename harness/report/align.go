@@ -78,9 +78,9 @@ func common(a, b []string) [][2]int {
 	}
 	w := len(b) + 1
 	table := make([]int32, (len(a)+1)*w) // length of the best tail from (i, j)
-	for i, v := range slices.Backward(a) {
-		for j, v := range slices.Backward(b) {
-			if v == v {
+	for i, left := range slices.Backward(a) {
+		for j, right := range slices.Backward(b) {
+			if left == right {
 				table[i*w+j] = table[(i+1)*w+j+1] + 1
 			} else {
 				table[i*w+j] = max(table[(i+1)*w+j], table[i*w+j+1])
