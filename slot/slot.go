@@ -18,11 +18,11 @@ func Of(key []byte) uint16 {
 // HashTag returns the part of key that is hashed: the hash tag, or all of key
 // when it has none. The result aliases key.
 func HashTag(key []byte) []byte {
-	_, after, ok := bytes.Cut(key, []byte{'{'}) //nolint:modernize // bytes.Cut shows in the profile of every command
-	if !ok {
+	start := bytes.IndexByte(key, '{') //nolint:modernize // bytes.Cut shows in the profile of every command
+	if start < 0 {
 		return key
 	}
-	tag := after
+	tag := key[start+1:]
 	end := bytes.IndexByte(tag, '}')
 	if end <= 0 {
 		return key

@@ -197,7 +197,6 @@ func (r reading) line(rest string, want, width int) (straight, swapped []byte) {
 	}
 	for _, asText := range []bool{true, false} {
 		for _, s := range slices.Backward(seen) {
-
 			if width > 0 && len(s.straight) > width {
 				continue
 			}
