@@ -1,6 +1,7 @@
 package matrixtest
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -52,6 +53,8 @@ func TestBlameInAMode(t *testing.T) {
 		{"silent", "no reply\tDEL: :1", "\"1\"\tDEL: :1", "CLIENT REPLY: silence | a reply"},
 		{"tracking", ":1\talso: >2\tDEL: :1", ":1\tDEL: :1", "CLIENT TRACKING: a push message | the reply to a later DEL"},
 		{"tracking", ":1\talso: >2", ":2", "GET: :1 | :2"},
+		{"monitoring+tracking", refused, "CLIENT is refused: -ERR no", "CLIENT TRACKING: +OK | -ERR no"},
+		{"monitoring+silent", "no reply", refused, "CLIENT REPLY: silence | a reply"},
 	} {
 		columns, _ := matrix.ParseColumns([]string{"A=own+" + tc.mode})
 		command, want, got := matrix.Cells(row, columns, 1)[0].Blame(tc.want, tc.got)
@@ -61,8 +64,30 @@ func TestBlameInAMode(t *testing.T) {
 	}
 }
 
-func TestAModeStandsAlone(t *testing.T) {
-	for _, situation := range []string{"own+monitoring+silent", "own+tracking+multi"} {
+func TestStatesOfAConnectionComeInPairs(t *testing.T) {
+	states := []string{"resp3", "readonly", "asking", "multi", "script", "inline", "monitoring", "subscribed", "tracking", "silent"}
+	situations := map[string]bool{}
+	for _, r := range rows(t) {
+		for i, c := range r.cells {
+			if matrix.IsSent(r.answers[i]) {
+				situations[c.Column.Name+"+"] = true
+			}
+		}
+	}
+	for i, first := range states {
+		for _, second := range states[i+1:] {
+			hasBoth := func(name string) bool {
+				return strings.Contains(name, "+"+first+"+") && strings.Contains(name, "+"+second+"+")
+			}
+			if !slices.ContainsFunc(slices.Collect(maps.Keys(situations)), hasBoth) {
+				t.Errorf("no command is sent with both %s and %s", first, second)
+			}
+		}
+	}
+}
+
+func TestStatesThatCannotBeCombined(t *testing.T) {
+	for _, situation := range []string{"own+subscribed+silent", "own+subscribed+multi", "own+tracking+beside"} {
 		if _, err := matrix.ParseColumns([]string{"A=" + situation}); err == nil {
 			t.Errorf("%s is accepted", situation)
 		}

@@ -176,15 +176,19 @@ func (c *Cell) request() (before []Helper, observed [][]string) {
 	if c.Column.has(asking) {
 		before = append(before, askingHelper)
 	}
-	switch {
-	case c.Column.has(inScript):
-		return before, [][]string{append([]string{"EVAL", script, "0"}, c.Call...)}
-	case !c.Column.has(inMulti):
-		return before, append([][]string{c.Call}, c.afterCall()...)
+	call := c.Call
+	if c.Column.has(inScript) {
+		call = append([]string{"EVAL", script, "0"}, call...)
+	}
+	if !c.Column.has(inMulti | inScript) {
+		return before, append([][]string{call}, c.afterCall()...)
+	}
+	if !c.Column.has(inMulti) {
+		return before, [][]string{call}
 	}
 	before = append(before, Helper{[]string{"MULTI"}, "+OK"})
 	if c.Column.has(beside) { // this gives the transaction a slot, which is not the subscriber's
 		before = append(before, Helper{[]string{"EXISTS", ownTag + "none"}, queued})
 	}
-	return before, [][]string{c.Call, {"EXEC"}}
+	return before, [][]string{call, {"EXEC"}}
 }
