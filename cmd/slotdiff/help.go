@@ -13,7 +13,6 @@ import (
 	mango "github.com/muesli/mango-cobra"
 	"github.com/muesli/roff"
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
@@ -133,7 +132,7 @@ func isFirstScreen(cmd *cobra.Command) bool { return !cmd.HasParent() && cmd.Cal
 
 // setHelp installs the help templates, and the hidden command that prints the manual page.
 func setHelp(root *cobra.Command) {
-	cobra.AddTemplateFunc("flags", func(f *pflag.FlagSet) string { return f.FlagUsagesWrapped(columns()) })
+	cobra.AddTemplateFunc("flags", usages)
 	cobra.AddTemplateFunc("flagsHelp", flagsHelp)
 	cobra.AddTemplateFunc("description", description)
 	cobra.AddTemplateFunc("wrap", wrap)

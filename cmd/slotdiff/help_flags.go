@@ -74,18 +74,32 @@ func description(cmd *cobra.Command) string {
 	return text
 }
 
+// usages returns a line of help for each flag. A switch is shown by its name alone, without pflag's "[=true|false]".
+func usages(flags *pflag.FlagSet) string {
+	shown := pflag.NewFlagSet(flags.Name(), pflag.ContinueOnError)
+	shown.SortFlags = flags.SortFlags
+	flags.VisitAll(func(f *pflag.Flag) {
+		own := *f
+		if f.Value.Type() == "bool" {
+			own.Value = struct{ pflag.Value }{f.Value} // hides IsBoolFlag
+		}
+		shown.AddFlag(&own)
+	})
+	return shown.FlagUsagesWrapped(columns())
+}
+
 // flagsHelp returns the flags of a command. A brief help describes the first group, and only names the others.
 func flagsHelp(cmd *cobra.Command) string {
 	sets := grouped(cmd)
 	if sets == nil {
-		return "Flags:\n" + cmd.LocalFlags().FlagUsagesWrapped(columns())
+		return "Flags:\n" + usages(cmd.LocalFlags())
 	}
 	var b strings.Builder
 	for i, set := range sets {
 		if i > 0 && isBrief(cmd) {
 			break
 		}
-		fmt.Fprintf(&b, "%s flags:\n%s\n", set.Name(), set.FlagUsagesWrapped(columns()))
+		fmt.Fprintf(&b, "%s flags:\n%s\n", set.Name(), usages(set))
 	}
 	if !isBrief(cmd) {
 		return b.String()
