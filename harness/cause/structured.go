@@ -48,10 +48,8 @@ func endpoint(addr string) (host, port string) {
 	if m := foldedAddr.FindStringSubmatch(addr); m != nil {
 		return "127.0.0.1", "$" + m[1] + ".port"
 	}
-	if i := strings.LastIndexByte(addr, ':'); i >= 0 {
-		return addr[:i], addr[i+1:]
-	}
-	return addr, ""
+	host, port, _ = strings.CutLast(addr, ":")
+	return host, port
 }
 
 // nodeColumns name the words of a line of CLUSTER NODES.

@@ -73,7 +73,7 @@ func (t *Table) compareCounts() (tally Tally, more Request) {
 func (c *Case) Count(ctx context.Context, builds counts.Builds, s counts.Suspect, settled func() bool) Tally {
 	q := question{
 		policy: ComparingRates(1), settled: settled,
-		Observation: Observation{Place: fmt.Sprintf("counter %s of %s", s.Name, s.Node), Class: Difference, Number: true},
+		Place: fmt.Sprintf("counter %s of %s", s.Name, s.Node), Class: Difference, Number: true,
 		read: func(r *verdict.Result) Sample {
 			g, differs, read := builds.Again(s.Gap, r)
 			if !read {

@@ -21,8 +21,8 @@ func (r *run) input() register.Input {
 			cfg := attempt{
 				Target: d, Seed: first.Seed, Mode: verdict.Strict, Explore: first.Explore, Unrecorded: first.Unrecorded,
 				leftOut: first.leftOut, survivesOnly: true,
+				ReferenceKind: first.referenceKind(), // even a side that runs alone is set up as in the comparison
 			}
-			cfg.ReferenceKind = first.referenceKind() // even a side that runs alone is set up as in the comparison
 			if d == first.Target || first.Probed != nil && first.Probed.Reference != nil {
 				cfg.Probed, cfg.Mode = first.Probed, first.Mode
 			}

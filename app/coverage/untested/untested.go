@@ -173,7 +173,7 @@ func storedCases() []*scenario.Case {
 
 // DemandCases applies [Options].FailUnused.
 func (u *Search) DemandCases(ctx context.Context, s *gate.Suite, selected []*scenario.Case) error {
-	if !u.FailUnused || ctx.Err() != nil {
+	if !u.FailUnused || errors.Is(ctx.Err(), context.Canceled) {
 		return nil
 	}
 	commands, _ := vocabulary.Compare(slowdown.With(ctx, s.Slowdown()), nil, s.Target, append(storedCases(), selected...), nil)

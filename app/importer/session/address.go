@@ -15,8 +15,8 @@ type Address struct{ IP, Port string }
 // ParseAddress splits HOST:PORT. Either part may be missing.
 func ParseAddress(text string) Address {
 	a := Address{IP: text}
-	if i := strings.LastIndexByte(text, ':'); i >= 0 {
-		a = Address{strings.Trim(text[:i], "[]"), text[i+1:]}
+	if host, port, ok := strings.CutLast(text, ":"); ok {
+		a = Address{strings.Trim(host, "[]"), port}
 	}
 	if slices.Contains([]string{"", "localhost", "::1", "0.0.0.0"}, a.IP) {
 		a.IP = LoopbackIP

@@ -38,7 +38,10 @@ func optInCases(patterns []string) (cases []*scenario.Case, err error) {
 		name string
 		load func() ([]*scenario.Case, error)
 	}{
-		{profile.Unsafe, Unsafe}, {profile.Fixes, bugs.FixCases}, {profile.Valkey, catalog.Valkey}, {profile.TLS, catalog.TLS},
+		{profile.Unsafe, Unsafe},
+		{profile.Fixes, bugs.FixCases},
+		{profile.Valkey, catalog.Valkey},
+		{profile.TLS, catalog.TLS},
 		{profile.Node, catalog.Node},
 	} {
 		if !slices.ContainsFunc(patterns, func(pattern string) bool { return pattern == p.name || strings.HasPrefix(pattern, p.name+"/") }) {

@@ -245,11 +245,10 @@ func checkAddress(field string, flags []string) error {
 	if slices.Contains(flags, "noaddr") {
 		return nil
 	}
-	i := strings.LastIndexByte(hostport, ':')
-	if i < 0 {
+	ip, port, ok := strings.CutLast(hostport, ":")
+	if !ok {
 		return broken("CLUSTER NODES: %q is not ip:port@cport", field)
 	}
-	ip, port := hostport[:i], hostport[i+1:]
 	if p, err := strconv.ParseUint(port, 10, 16); err != nil || p == 0 {
 		return badAddress(port == "0", "CLUSTER NODES: %q is not a port that can be dialled", port)
 	}

@@ -117,9 +117,9 @@ func nodeHost(line []byte) ([]byte, bool) {
 		return nil, false
 	}
 	addr, _, _ := bytes.Cut(fields[1], []byte(","))
-	colon := bytes.LastIndexByte(addr, ':')
-	if colon < 0 {
+	host, _, ok := bytes.CutLast(addr, []byte{':'})
+	if !ok {
 		return nil, false
 	}
-	return addr[:colon], true
+	return host, true
 }

@@ -35,7 +35,9 @@ func Names() []string {
 }
 
 // OptIn reports whether a default run leaves a profile out.
-func OptIn(name string) bool { return slices.Contains([]string{Unsafe, Fixes, Valkey, TLS, Node}, name) }
+func OptIn(name string) bool {
+	return slices.Contains([]string{Unsafe, Fixes, Valkey, TLS, Node}, name)
+}
 
 // OfFolder returns the profile that has a folder of its own in fixtures, if the built-in case with this name is there. Otherwise it returns "".
 func OfFolder(caseName string) string {

@@ -137,10 +137,10 @@ func (k Key) Lacked() string { return strings.TrimPrefix(k.Name(), HookDeclines+
 func Parse(text string) (k Key) {
 	head, answers, _ := strings.Cut(text, beforeGot)
 	k.Kind, k.Subject, _ = strings.Cut(head, beforeSubject)
-	k.Got, k.Want = cutLast(answers, beforeWant)
+	k.Got, k.Want, _ = strings.CutLast(answers, beforeWant)
 	for _, last := range []*string{&k.Want, &k.Got, &k.Subject} {
 		if *last != "" {
-			*last, k.After = cutLast(*last, beforeAfter)
+			*last, k.After, _ = strings.CutLast(*last, beforeAfter)
 			break
 		}
 	}
@@ -148,13 +148,6 @@ func Parse(text string) (k Key) {
 		return Key{Kind: text}
 	}
 	return k
-}
-
-func cutLast(s, separator string) (before, after string) {
-	if i := strings.LastIndex(s, separator); i >= 0 {
-		return s[:i], s[i+len(separator):]
-	}
-	return s, ""
 }
 
 // A case whose source is BusEpisode ends each link with a ClosingPacket, which proves that the node has processed the rest. A later
