@@ -79,7 +79,7 @@ func (cfg attempt) repetition(c *scenario.Case) *judge.Case {
 func (cfg attempt) trigger(steps []*verb.Reading) int {
 	for _, st := range slices.Backward(steps) {
 		switch st.Op.(type) {
-		case *verb.Wait, *verb.Agree, *verb.Recv, *verb.RecvPacket, *verb.ClientRecv, *verb.Accept, *verb.Fence:
+		case *verb.Wait, *verb.Agree, *verb.Recv, *verb.Download, *verb.RecvPacket, *verb.ClientRecv, *verb.Accept, *verb.Fence:
 		case *verb.StartNode, *verb.StartPuppet:
 			return steps[len(steps)-1].Step.Line
 		default:
@@ -121,7 +121,8 @@ func (cfg attempt) omit(ctx context.Context, c *scenario.Case, lines []int, befo
 // acts reports whether a step certainly changes something, instead of only reading. A command counts if it expects a status reply, such as +OK.
 func acts(st *verb.Reading) bool {
 	switch st.Op.(type) {
-	case *verb.Wait, *verb.Agree, *verb.Recv, *verb.RecvPacket, *verb.ClientRecv, *verb.Accept, *verb.Fence, *verb.Snapshot, *verb.FullSnapshot, *verb.Exits:
+	case *verb.Wait, *verb.Agree, *verb.Recv, *verb.Download, *verb.RecvPacket, *verb.ClientRecv, *verb.Accept, *verb.Fence,
+		*verb.Snapshot, *verb.FullSnapshot, *verb.Exits:
 		return false
 	case *verb.Command:
 		expected := st.Step.Original()

@@ -185,7 +185,7 @@ func (o *outOfStep) note(op *verb.Reading, step *verdict.Step, id oracle.Identit
 		if *o == 0 && (differs(step.Oracle) || verb.Is(step.Oracle.Lines, verb.Nothing)) {
 			*o = outOfStep(op.Step.Line)
 		}
-	case *verb.ClientSend, *verb.ClientAnswer:
+	case *verb.ClientSend, *verb.ClientAnswer, *verb.Upload:
 		findsClosed := !step.Faulty() && (differs(step.Oracle) || differs(step.Target))
 		if *o != 0 && findsClosed {
 			step.Oracle.Lacks = fmt.Sprintf("the command at line %d, which %s does not send", *o, id.Short())

@@ -72,6 +72,8 @@ func (c *call) dispatch(ctx context.Context) (Output, error) {
 		return c.sendCommands(ctx, op)
 	case *verb.Recv:
 		return c.recvReplies(ctx, op)
+	case *verb.Download:
+		return c.download(ctx, op)
 	case *verb.Window:
 		return c.window(ctx, op)
 	case *verb.Preload:
@@ -122,6 +124,8 @@ func (c *call) dispatch(ctx context.Context) (Output, error) {
 		return c.clientSend(op)
 	case *verb.ClientAnswer:
 		return c.clientAnswer(op)
+	case *verb.Upload:
+		return c.writeToNode(op.Bytes)
 	case *verb.ClientClose:
 		return c.clientClose(op)
 	case *verb.Wait:

@@ -57,7 +57,7 @@ func (c *call) clientRecv(ctx context.Context, op *verb.ClientRecv) (Output, err
 	defer restore()
 	out := Output{Kind: "recv"}
 	for got := 0; got < op.Count; {
-		v, err := patiently(ctx, c, &end, cn.ReadContext)
+		v, err := patiently(ctx, c, &end, cn.ReadRequest)
 		if client.IsTimeout(err) && ctx.Err() != nil { // the read was canceled, so it proves nothing
 			return out, ctx.Err()
 		}

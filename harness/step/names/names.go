@@ -6,6 +6,7 @@
 package names
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -27,6 +28,7 @@ type Table struct {
 	actors   map[string]Identity
 	laterIDs map[string][]string     // actor -> the ids it has had since its first, in order
 	tasks    map[string][]string     // actor -> the slot migrations it started, in order
+	syncs    map[string]fullSync     // by actor
 	free     map[string]*oracle.Port // keyed by reference; nil in a dry run
 	folds    *folds                  // nil after a change
 }
@@ -49,7 +51,7 @@ func New() *Table {
 
 // NewDry returns an empty table for a dry run, which reserves no ports.
 func NewDry() *Table {
-	return &Table{actors: map[string]Identity{}, laterIDs: map[string][]string{}, tasks: map[string][]string{}}
+	return &Table{actors: map[string]Identity{}, laterIDs: map[string][]string{}, tasks: map[string][]string{}, syncs: map[string]fullSync{}}
 }
 
 // Set records the identity of an actor that has started, and forgets the ids that it had before.
@@ -114,11 +116,15 @@ func (n *Table) Lookup(ref scenario.Ref) (string, error) {
 		return strconv.Itoa(int(id.Bus.Port())), nil
 	case "ip":
 		return id.Addr.Addr().String(), nil
+	case "replid":
+		return cmp.Or(n.lastSync(ref.Name).replID, "?"), nil
+	case "channel":
+		return cmp.Or(n.lastSync(ref.Name).channel, "0"), nil
 	}
 	if id, ok := n.task(ref.Name, ref.Field); ok {
 		return id, nil
 	}
-	return "", fmt.Errorf("%s: unknown field %q; want id, addr, port, cport, ip, task or freeport", ref, ref.Field)
+	return "", fmt.Errorf("%s: unknown field %q; want id, addr, port, cport, ip, task, replid, channel or freeport", ref, ref.Field)
 }
 
 // freePortField matches the fields of $a.freeport, $a.freeport2 and so on.
@@ -166,6 +172,23 @@ func Expand(words []scenario.Word, lookup func(scenario.Ref) (string, error)) ([
 		out[i] = s
 	}
 	return out, nil
+}
+
+// fullSync has the values of $a.replid and $a.channel. Until a node has named them, they expand to values that no server accepts.
+type fullSync struct{ replID, channel string }
+
+// SetSync records the replication id and the client id that an actor has sent to a scripted replica. An empty one keeps its last value.
+func (n *Table) SetSync(actor, replID, channel string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	last := n.syncs[actor]
+	n.syncs[actor] = fullSync{cmp.Or(replID, last.replID), cmp.Or(channel, last.channel)}
+}
+
+func (n *Table) lastSync(actor string) fullSync {
+	n.mu.RLock()
+	defer n.mu.RUnlock()
+	return n.syncs[actor]
 }
 
 // TaskIDLen is the length of the id of a slot migration.

@@ -119,7 +119,7 @@ func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 			return RoleReady, ""
 		}
 	case *verb.Send, *verb.Recv, *verb.CloseConn, *verb.Snapshot, *verb.FullSnapshot, *verb.Agree, *verb.Columns, *verb.Row,
-		*verb.Traffic, *verb.Dataset, *verb.Preload, *verb.Window:
+		*verb.Traffic, *verb.Dataset, *verb.Preload, *verb.Window, *verb.Download:
 		m.checkIDs(st)
 	default:
 		m.needsExact("a step has no counterpart among real nodes")

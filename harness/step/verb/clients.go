@@ -52,7 +52,7 @@ var verbClientRecv = &Verb{
 	Name: "recv", Where: OnClient,
 	Usage: "PUPPET/CONN recv [count=N] within=D [with=WORD]",
 	Doc: "Reads one command from the node, or N of them. With `with=`, commands are skipped until one contains this word. The answer " +
-		"is `nothing` on timeout and `closed` if the node closed the connection.",
+		"is `nothing` on timeout and `closed` if the node closed the connection. A replica's keepalives, which are empty lines, are skipped.",
 	read: func(r *reader) Op {
 		within, count, with := r.awaitedClient()
 		return &ClientRecv{count, within, with}

@@ -32,10 +32,10 @@ type Verb struct {
 // Verbs lists every verb in the order of the documentation.
 func Verbs() []*Verb {
 	return []*Verb{
-		verbNode, verbCommand, verbSend, verbRecv, verbWindow, verbConnect, verbCloseConn, verbDisk, verbExits, verbHandover,
+		verbNode, verbCommand, verbSend, verbRecv, verbDownload, verbWindow, verbConnect, verbCloseConn, verbDisk, verbExits, verbHandover,
 		verbTraffic, verbDataset, verbPreload, verbColumns, verbRow,
 		verbPuppet, verbSet, verbDial, verbPuppetSend, verbPuppetRecv, verbReply, verbFence, verbClose, verbInject,
-		verbListen, verbAccept, verbClientRecv, verbClientSend, verbClientAnswer, verbClientClose,
+		verbListen, verbAccept, verbClientRecv, verbClientSend, verbClientAnswer, verbUpload, verbClientClose,
 		verbWait, verbHold, verbAgree, verbSnapshot,
 		verbKill, verbRestart, verbPause, verbResume,
 		verbCut, verbHeal, verbDelay,
