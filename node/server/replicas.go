@@ -141,12 +141,14 @@ func (sn *snapshotSend) sendFile(to io.Writer, more func() ([]slotKeys, error)) 
 
 func (s *server) handleSnapshotSent(c *conn, sn *snapshotSend, err error) {
 	sn.snap.keys.Close()
+	if err != nil { // also if the connection has ended: a replica closes its RDB channel only after the last write
+		s.engine.SnapshotFailed(c.client)
+	}
 	if s.sending[c.client] != sn {
 		return // the replica is gone
 	}
 	if err != nil {
 		s.log.warning("SYNC with replica %s failed: %v", c.client.Peer, err)
-		s.engine.SnapshotFailed(c.client)
 		s.closeClient(c)
 		return
 	}
@@ -163,6 +165,9 @@ func (s *server) stopSending(cl *command.Client) {
 		sn.snap.abort()
 		if !sn.started {
 			sn.snap.keys.Close() // no goroutine will close it
+		}
+		if !sn.started && sn.slots == nil {
+			s.engine.SnapshotFailed(cl)
 		}
 		delete(s.sending, cl)
 	}

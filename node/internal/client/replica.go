@@ -24,6 +24,8 @@ type Replica struct {
 	AckedAOF int64  // the offset that it has synced to its append-only file
 	LastAck  clock.Mono
 	Newlines int64 // how many it has got in WaitSnapshot
+	// AwaitsAck holds the stream back from an online replica until it has acknowledged, so that it finds the mark at the end of its snapshot.
+	AwaitsAck bool
 }
 
 // Snapshot has the fields of command.Snapshot, which documents them.
@@ -37,7 +39,6 @@ const (
 	NotReplica     ReplicaState = iota
 	WaitRDBChannel              // the RDB channel has not connected yet
 	SendSnapshot
-	WaitAck               // the snapshot is sent, and the stream follows the first acknowledgment
 	SendSnapshotAndStream // the stream flows while the RDB channel carries the snapshot
 	Online
 	WaitSnapshot // for repl-diskless-sync-delay, before SendSnapshot
@@ -63,7 +64,7 @@ func (c *Conn) Pending() int64 {
 }
 
 func (s ReplicaState) String() string {
-	return [...]string{"", "wait_bgsave", "send_bulk", "send_bulk", "send_bulk_and_stream", "online", "wait_bgsave"}[s]
+	return [...]string{"", "wait_bgsave", "send_bulk", "send_bulk_and_stream", "online", "wait_bgsave"}[s]
 }
 
 // CountsAsReplica reports whether the client is a replica or a monitor. Redis gives both the flag CLIENT_SLAVE.

@@ -200,7 +200,7 @@ func (d *Downstream) Feed(b []byte) {
 	d.lastFed = d.Clock.Mono
 	for _, c := range d.Replicas {
 		switch r := c.Repl; {
-		case r.State == client.Online || r.State == client.SendSnapshotAndStream:
+		case r.State == client.Online && !r.AwaitsAck || r.State == client.SendSnapshotAndStream:
 			if len(c.Out) == 0 && len(b) > propagate.MaxScratch { // all replicas share b, which is never modified
 				c.Out = slices.Clip(b)
 			} else {
@@ -302,7 +302,7 @@ func (d *Downstream) acknowledged(c *client.Conn, offset, logged int64) {
 	}
 	r.Acked, r.AckedAOF, r.LastAck = max(r.Acked, offset), max(r.AckedAOF, logged), d.Clock.Mono
 	r.HasAcked = true
-	if r.State == client.WaitAck && !r.RDBOnly || r.State == client.SendSnapshotAndStream {
+	if r.AwaitsAck || r.State == client.SendSnapshotAndStream {
 		d.putOnline(c)
 	}
 	d.server.Acknowledged()

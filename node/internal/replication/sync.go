@@ -153,6 +153,9 @@ func (d *Downstream) startSnapshot(c *client.Conn) {
 	if m := c.Repl.Main; m != nil && m.Repl.State == client.WaitRDBChannel {
 		m.Repl.State = client.SendSnapshotAndStream
 	}
+	if want := &c.Repl.Want; !d.Settings.ReplDisklessSync && !want.NoKeys && !want.NoFunctions { // Redis sends dump.rdb then, with its length
+		want.EOF = false
+	}
 	c.Repl.State, c.Repl.LastAck = client.SendSnapshot, d.Clock.Mono
 	d.server.SendSnapshot(c)
 	d.Clients.Touch(c) // even without a reply: the snapshot starts once the output is flushed
@@ -164,7 +167,6 @@ func (d *Downstream) SnapshotSent(c *client.Conn) {
 	if r.State != client.SendSnapshot {
 		return
 	}
-	r.State = client.WaitAck
 	switch {
 	case r.RDBOnly:
 		d.Logf(cluster.LevelNotice, "RDB transfer completed, rdb only replica (%s) should be disconnected asap", c.Peer)
@@ -175,19 +177,21 @@ func (d *Downstream) SnapshotSent(c *client.Conn) {
 		d.Clients.Close(c)
 	case !r.Want.EOF, r.Legacy && r.HasAcked: // the only ACK after SYNC may overtake this event
 		d.putOnline(c)
+	default:
+		r.State, r.AwaitsAck, r.LastAck = client.Online, true, d.Clock.Mono
 	}
 }
 
 // SnapshotFailed closes the main connection of a replica whose RDB channel could not get its snapshot.
 func (d *Downstream) SnapshotFailed(c *client.Conn) {
-	if m := c.Repl.Main; m != nil {
+	if m := c.Repl.Main; m != nil && slices.Contains(d.Replicas, m) {
 		d.Clients.Close(m)
 	}
 }
 
 func (d *Downstream) putOnline(c *client.Conn) {
 	r := c.Repl
-	r.State, r.LastAck = client.Online, d.Clock.Mono
+	r.State, r.AwaitsAck, r.LastAck = client.Online, false, d.Clock.Mono
 	c.Out = append(c.Out, r.Pending...)
 	r.Pending = nil
 	d.Clients.Touch(c)
