@@ -240,7 +240,7 @@ func (d *Downstream) Cron(mayPing bool) {
 		return
 	}
 	if d.upstream.Following() == nil && d.Clock.Mono >= d.lastFed.Add(d.Settings.ReplPingReplicaPeriod*1000) && mayPing {
-		d.Feed(resp.AppendCommandStrings(nil, "PING"))
+		d.Feed(resp.AppendCommandStrings(nil, "ping")) // Redis sends it in lower case
 	}
 	d.serveWaiting()
 	for _, c := range d.Replicas {
