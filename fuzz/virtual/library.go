@@ -34,7 +34,7 @@ func Library(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if strings.ContainsAny(path, " :") {
-		return "", fmt.Errorf("the loader cannot preload from %q, which has a blank or a colon; set XDG_CACHE_HOME to another pathectory", path)
+		return "", fmt.Errorf("the loader cannot preload from %q, which has a blank or a colon; set XDG_CACHE_HOME to another directory", path)
 	}
 	return path, checkLoadable(path)
 }

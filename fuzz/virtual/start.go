@@ -47,6 +47,9 @@ func (s *start) Env(usual []string) []string {
 	if w.config.Network != nil {
 		usual = append(usual, "SLOTDIFF_VIRTUAL_LINKS=1", fmt.Sprintf("SLOTDIFF_VIRTUAL_SKEW=%020d", s.node.Skew.Microseconds()))
 	}
+	if w.config.ShortIO {
+		usual = append(usual, "SLOTDIFF_VIRTUAL_SHORT_IO=1")
+	}
 	return append(usual,
 		prepend(usual, "LD_PRELOAD", w.config.Library),
 		prepend(usual, "ASAN_OPTIONS", "verify_asan_link_order=0"), // the library passes its calls on to the sanitizer's

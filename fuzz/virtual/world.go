@@ -47,6 +47,8 @@ type Config struct {
 	// ReadTimeout is how much virtual time a read may take on a connection that was dialed through [World.Context]. If it is zero, each
 	// connection keeps to the timeout and the context with which it was dialed.
 	ReadTimeout time.Duration
+	// ShortIO lets the seed cut the servers' reads and writes on the network short, and make writes fail with EAGAIN (preload/short.c).
+	ShortIO bool
 	// Network is nil if the servers reach each other directly.
 	Network *Network
 	// Tap may be set if Network is nil. After each turn it gets the headers of the packets that the server has written to links that it has dialed.

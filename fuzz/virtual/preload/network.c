@@ -70,14 +70,15 @@ static bool is_replaced(int family) {
     return settings.world[0] && (family == AF_INET || family == AF_INET6);
 }
 
-static int with_send_buffer(int fd) {
+static int prepared(int fd) {
     if (fd >= 0)
         REAL(setsockopt)(fd, SOL_SOCKET, SO_SNDBUF, &(int){SEND_BUFFER}, sizeof(int));
+    short_adopt(fd);
     return fd;
 }
 
 OVERRIDE int socket(int family, int type, int protocol) {
-    return is_replaced(family) ? with_send_buffer(REAL(socket)(AF_UNIX, type, 0)) : REAL(socket)(family, type, protocol);
+    return is_replaced(family) ? prepared(REAL(socket)(AF_UNIX, type, 0)) : REAL(socket)(family, type, protocol);
 }
 
 OVERRIDE int setsockopt(int fd, int level, int option, const void *value, socklen_t length) {
@@ -143,7 +144,7 @@ OVERRIDE int accept4(int fd, __SOCKADDR_ARG address, socklen_t *length, int flag
     if (!settings.world[0])
         return REAL(accept4)(fd, address, length, flags);
     struct name peer = {.length = sizeof peer.address};
-    int accepted = with_send_buffer(REAL(accept4)(fd, &peer.address, &peer.length, flags));
+    int accepted = prepared(REAL(accept4)(fd, &peer.address, &peer.length, flags));
     if (accepted >= 0 && holds_turn())
         heap_shuffle();
     return give_address(accepted, &peer, address.__sockaddr__, length);

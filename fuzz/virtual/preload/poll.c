@@ -51,7 +51,8 @@ OVERRIDE int epoll_wait(int fd, struct epoll_event *events, int most, int timeou
     if (!holds_turn())
         return REAL(epoll_wait)(fd, events, most, timeout);
     clock_use_real_sleeps(false);
-    count_round();
+    if (!short_end_round()) // a round that only goes on with a short call takes no time
+        count_round();
     // A server that keeps looking without waiting is busy with a script or a file. Its clients get their turns in between.
     static int last_timeout;
     bool is_busy = timeout == 0 && last_timeout == 0;
@@ -73,6 +74,7 @@ static bool is_ready(void *arg) {
 }
 
 static bool await_ready(struct poll_call call, micros timeout) {
+    short_end_round();
     return wait_for((struct wait){is_ready, &call, BY_ANYONE, clock_after(timeout)});
 }
 
@@ -106,7 +108,7 @@ static bool await_descriptor(int fd, short event) {
 OVERRIDE ssize_t read(int fd, void *buffer, size_t length) {
     if (length > 0 && may_block(fd) && !await_descriptor(fd, POLLIN))
         return -1;
-    return REAL(read)(fd, buffer, length);
+    return short_read(fd, buffer, length);
 }
 
 // A build with _FORTIFY_SOURCE calls this one.
@@ -126,8 +128,11 @@ static ssize_t write_without_blocking(int fd, const char *bytes, size_t length) 
 
 OVERRIDE ssize_t write(int fd, const void *buffer, size_t length) {
     if (!may_block(fd)) {
-        ssize_t written = REAL(write)(fd, buffer, length);
-        turn_note_packet(fd, buffer, written);
+        ssize_t room = short_room(fd, length);
+        if (room < 0)
+            return -1;
+        ssize_t written = REAL(write)(fd, buffer, (size_t)room);
+        turn_note_packet(fd, buffer, written == room ? (ssize_t)length : written); // the rest of a packet that was cut has no header
         return written;
     }
     size_t total = 0;

@@ -60,6 +60,7 @@ struct settings {
     uint64_t seed;
     int number; // counts the starts of servers in the cluster, from 1
     bool links; // is set if the scheduler owns the links between servers
+    bool short_io; // is set if reads and writes on the network may be short
 };
 extern struct settings settings;
 uint64_t take_number(const char **text);
@@ -99,6 +100,12 @@ void heap_shuffle(void);
 
 // network.c
 int network_dial(const char *name, int type);
+
+// short.c
+void short_adopt(int fd);
+bool short_end_round(void);
+ssize_t short_read(int fd, void *buffer, size_t length);
+ssize_t short_room(int fd, size_t length);
 
 // process.c
 void process_begin(void);

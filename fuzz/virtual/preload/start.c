@@ -34,6 +34,7 @@ __attribute__((constructor)) static void start(void) {
     settings.seed = number_in("SLOTDIFF_VIRTUAL_SEED");
     settings.number = (int)number_in("SLOTDIFF_VIRTUAL_NUMBER");
     settings.links = number_in("SLOTDIFF_VIRTUAL_LINKS") != 0;
+    settings.short_io = number_in("SLOTDIFF_VIRTUAL_SHORT_IO") != 0;
     clock_skew((micros)number_in("SLOTDIFF_VIRTUAL_SKEW"));
     clock_set((micros)number_in("SLOTDIFF_VIRTUAL_TIME"), false);
     process_begin();

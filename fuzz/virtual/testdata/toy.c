@@ -1,6 +1,7 @@
 // This server has the shape that the library looks for. It takes a port, and a request is one word.
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +9,7 @@
 #include <sys/epoll.h>
 #include <sys/random.h>
 #include <sys/resource.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -67,6 +69,42 @@ static void figures(int fd) {
             usage.ru_utime.tv_usec / 100000, field ? atol(field) * sysconf(_SC_PAGESIZE) / 1024 : 0, kilobytes);
 }
 
+enum { RELAYED_PARTS = 100, FIRST_PART = 300 };
+enum call { READ, WRITE, WRITEV, CALLS };
+
+// move reads or writes all of some bytes without blocking. It counts the calls that were short, and those that would have blocked.
+static void move(int fd, enum call call, char *bytes, size_t length, int counts[2]) {
+    while (length > 0) {
+        struct iovec halves[] = {{bytes, length / 2}, {bytes + length / 2, length - length / 2}};
+        ssize_t moved = call == READ ? read(fd, bytes, length) : call == WRITE ? write(fd, bytes, length) : writev(fd, halves, 2);
+        if (moved == 0)
+            return;
+        if (moved < 0) {
+            counts[1]++;
+            poll(&(struct pollfd){.fd = fd, .events = call == READ ? POLLIN : POLLOUT}, 1, -1);
+            continue;
+        }
+        counts[0] += (size_t)moved < length;
+        bytes += moved;
+        length -= (size_t)moved;
+    }
+}
+
+// relay sends back what it gets, in parts of growing lengths. It then reports the counts of each kind of call.
+static void relay(int fd) {
+    int counts[CALLS][2] = {0};
+    char part[FIRST_PART + RELAYED_PARTS];
+    poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, -1);
+    fcntl(fd, F_SETFL, O_NONBLOCK);
+    for (size_t i = 0; i < RELAYED_PARTS; i++) {
+        enum call out = i % 2 ? WRITE : WRITEV;
+        move(fd, READ, part, FIRST_PART + i, counts[READ]);
+        move(fd, out, part, FIRST_PART + i, counts[out]);
+    }
+    for (int call = 0; call < CALLS; call++)
+        dprintf(fd, " %d %d", counts[call][0], counts[call][1]);
+}
+
 static void serve(int fd) {
     char request[256] = {0};
     ssize_t length = read(fd, request, sizeof request - 1);
@@ -77,6 +115,8 @@ static void serve(int fd) {
         work();
         getentropy(&random, sizeof random);
         dprintf(fd, "%ld %d %u", (long)time(NULL), getpid(), random);
+    } else if (request[0] == '>') { // no read can cut a request of one byte
+        relay(fd);
     } else if (strstr(request, "figures")) {
         figures(fd);
 #ifdef OWN_CLOCK
