@@ -13,7 +13,7 @@ import (
 // ForSwarm returns the commands, directives and connection modes of each server, for fuzz swarm. A server that lists no commands is assumed to have the
 // commands of Redis 8.6.
 func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*drive.Server) {
-	guesses := append(hiddenNames(drivers...), "rdb-key-save-delay", "key-load-delay", "loading-process-events-interval-bytes")
+	guesses := append(hiddenNames(drivers...), "rdb-key-save-delay", "key-load-delay", "loading-process-events-interval-bytes", "repl-rdb-channel")
 	for _, d := range drivers {
 		t := ask(ctx, d, withBounds, guesses...)
 		s := &drive.Server{Driver: d, Catalog: t.catalog.ForSwarm(), Hints: t.hints, Directives: map[string]drive.Directive{}}
