@@ -47,6 +47,7 @@ type call struct {
 	expiries map[string]int64
 	now      int64
 	seed     uint64
+	shortIO  bool
 }
 
 // patch returns a reply without its last line break. An empty one crashes the server.
@@ -96,7 +97,7 @@ func (s *store) Run(_ context.Context, t *trace.Trace, _ drive.Options) (*drive.
 	res := &drive.Result{Trace: t, Replies: len(t.Steps)}
 	res.Transcript.Unpaired, res.Transcript.Times = map[string]bool{}, map[answers.Place]time.Time{}
 	c := call{Rand: rand.New(rand.NewPCG(t.Seed, s.stream)), data: map[string]string{}, expiries: map[string]int64{}, now: 1.8e12 + int64(t.Seed*37%100)}
-	c.seed = t.Seed
+	c.seed, c.shortIO = t.Seed, t.ShortIO
 	for i, step := range t.Steps {
 		args := append(slices.Clip(step.Args), "", "", "")
 		c.limit = max(c.limit, clientLimitOf(step))

@@ -37,6 +37,22 @@ func TestOneChangeIsOneEntry(t *testing.T) {
 	}
 }
 
+// A build that writes its replies in another way may answer otherwise while its writes are cut short. Any other change still shows.
+func TestAnswersAreComparedWithoutShortIO(t *testing.T) {
+	t.Parallel()
+	tr := traceOf("SET {b}k v", "INFO", "STRLEN {b}k").InVirtualTime(1)
+	tr.ShortIO = true
+	patches := map[string]patch{"STRLEN": always(":-5"), "INFO": func(c call) string {
+		if c.shortIO {
+			return infoWith("gained:7\r\n")(c)
+		}
+		return stock["INFO"](c)
+	}}
+	if v := compareAll(t, patches, nil, tr); v.causes() != "STRLEN: integer of another value" {
+		t.Errorf("got %q", v.causes())
+	}
+}
+
 func TestDifferentDataNamesTheKeyAndBothValues(t *testing.T) {
 	t.Parallel()
 	v := compareAll(t, map[string]patch{"APPEND": appending("!")}, nil, traceOf("APPEND {b}k v", "STRLEN {b}k").InVirtualTime(1))

@@ -139,6 +139,8 @@ func (ts *traits) featuresOf(s *trace.Step) (features []string) {
 		return []string{string(s.Verb)}
 	case s.Is("CONFIG", "SET") && len(s.Args) > 2:
 		return []string{s.Args[2]}
+	case s.Is("REPLCONF") && len(s.Args) > 1: // no table lists its options
+		return []string{"REPLCONF", "REPLCONF " + s.Args[1]}
 	case s.Is("EXEC"):
 		return []string{"MULTI"}
 	}
@@ -188,6 +190,7 @@ func codeFeature(code string) string {
 const (
 	withTLS   = "TLS"
 	mixed     = "both builds"
+	shortIO   = "short reads and writes"
 	startWith = "start "
 )
 
@@ -200,6 +203,9 @@ func setupFeatures(s *trace.Setup) (features []string) {
 	}
 	if len(s.Reference) > 0 {
 		features = append(features, mixed)
+	}
+	if s.ShortIO {
+		features = append(features, shortIO)
 	}
 	return features
 }
@@ -228,6 +234,7 @@ func (ts *traits) without(t *trace.Trace, features ...string) *trace.Trace {
 		}
 	}
 	out.Start = slices.DeleteFunc(slices.Clone(t.Start), func(d [2]string) bool { return dropped(startWith + d[0]) })
+	out.ShortIO = t.ShortIO && !dropped(shortIO)
 	if out.TLS = t.TLS && !dropped(withTLS); dropped(mixed) {
 		out.Reference = nil
 	}

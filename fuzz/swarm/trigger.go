@@ -27,6 +27,9 @@ type trigger struct {
 
 func (ts *traits) triggerOf(t *trace.Trace) *trigger {
 	tr := &trigger{setting: setupFeatures(&t.Setup)}
+	if t.ShortIO { // without it, the same commands must not pass for this bug
+		tr.require(shortIO, shortIO)
+	}
 	anyAccess := ""
 	for i := range t.Steps {
 		s := &t.Steps[i]

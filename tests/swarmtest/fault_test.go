@@ -4,21 +4,28 @@ package swarmtest
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"net/netip"
+	"os/exec"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/kballard/go-shellquote"
 
 	"github.com/slotdiff/slotdiff/app/setup/vocabulary"
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -150,4 +157,19 @@ func unreplicated(command string) fault {
 	return fault{command, func(_ *session, args []string) [][]string {
 		return [][]string{append([]string{"EVAL", "redis.set_repl(redis.REPL_NONE) return redis.pcall(unpack(ARGV))", "1", trace.HotTag}, args...)}
 	}}
+}
+
+// redisPreloading returns Redis with the fault in a C file, whose functions come before those of virtual time.
+func redisPreloading(t *testing.T, source string) oracle.Driver {
+	t.Helper()
+	library := filepath.Join(t.TempDir(), "fault.so")
+	if out, err := exec.CommandContext(t.Context(), "cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", library, source, "-ldl").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	script := fmt.Sprintf("#!/bin/sh\nexport LD_PRELOAD=\"%s:$LD_PRELOAD\"\nexec %s \"$@\"\n", library, shellquote.Join(oracletest.Binary(t).Argv...))
+	faulty, err := process.Open(t.Context(), process.Options{Binary: process.Binary{Argv: []string{setuptest.WriteProgram(t, library+".sh", script)}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return setuptest.CloseAtEnd(t, faulty)
 }

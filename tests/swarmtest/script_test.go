@@ -48,6 +48,10 @@ func TestScriptsShowTheirBugs(t *testing.T) {
 			record.Replies, "nodes master\nmaster/c inline ECHO \"a \\xff\"\nmaster/g garble count\nmaster/c await 100 PONG PING\n",
 			"master/d inline CLIENT REPLY SKIP\n",
 		},
+		{
+			record.Replies, "nodes master\nmaster/c do INFO replication\nmaster/r mute\nmaster/r do PSYNC @info:master_replid @info:master_repl_offset+1\n" +
+				"master/r unmute\nmaster/r do REPLCONF ACK 0\n", "master/d do CLIENT REPLY SKIP\n",
+		},
 		{record.LostWrites, "nodes master\nmaster/c do INCR {b}acknowledged\n", "master/c do FLUSHALL\n"},
 		{
 			record.Placement, "nodes master other\n" + data + "check handover\n",

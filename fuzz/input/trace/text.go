@@ -20,6 +20,9 @@ const Ext = ".trace"
 // formatLine is the first line of a file that is not a comment.
 const formatLine = "swarm 1"
 
+// shortIO ends the clock's line of a set-up with [Setup].ShortIO.
+const shortIO = " short-io"
+
 // maxFileBytes limits the size of a file, and maxValueBytes the total size of its expanded placeholders, all of which a run may hold in memory. Drawn
 // traces stay far below both.
 const (
@@ -40,7 +43,7 @@ type syntax struct {
 var syntaxes = map[Verb]syntax{
 	Do: {true, true, 0}, Send: {true, true, 0}, Queue: {true, true, 0}, Call: {true, true, 0}, Mute: {true, true, 0}, Close: {true, true, 0},
 	Tear: {true, true, 99}, Eval: {true, true, 2000}, Inline: {true, true, 0}, Garble: {true, true, 0}, Await: {true, true, 60000},
-	Pause: {node: true}, Resume: {node: true}, Kill: {node: true}, Restart: {node: true}, Truncate: {node: true, most: maxBytes},
+	Unmute: {true, true, 0}, Pause: {node: true}, Resume: {node: true}, Kill: {node: true}, Restart: {node: true}, Truncate: {node: true, most: maxBytes},
 	Promote: {node: true}, Migrate: {},
 	Load: {node: true, most: 60000}, Sleep: {most: MaxSleep}, Sync: {}, Open: {}, Handover: {}, Check: {}, Reset: {},
 }
@@ -58,7 +61,11 @@ func (s *Setup) String() string {
 		b = appendLine(b, "reference", s.Reference)
 	}
 	if s.Virtual {
-		b = fmt.Appendf(b, "clock virtual seed %d\n", s.Seed)
+		b = fmt.Appendf(b, "clock virtual seed %d", s.Seed)
+		if s.ShortIO {
+			b = append(b, shortIO...)
+		}
+		b = append(b, '\n')
 	}
 	return string(b)
 }
@@ -205,12 +212,13 @@ func (t *parser) parseLine(line string) error {
 func (t *parser) parseClock(words []string) (err error) {
 	line := strings.Join(words, " ")
 	if line == "real" {
-		t.Virtual, t.Seed = false, 0
+		t.Virtual, t.Seed, t.ShortIO = false, 0, false
 		return nil
 	}
+	line, t.ShortIO = strings.CutSuffix(line, shortIO)
 	seed, virtual := strings.CutPrefix(line, "virtual seed ")
 	if t.Seed, err = strconv.ParseUint(seed, 10, 64); err != nil || !virtual {
-		return errors.New(`clock: want "real", or "virtual seed" and a number`)
+		return errors.New(`clock: want "real", or "virtual seed" and a number, which "short-io" may follow`)
 	}
 	t.Virtual = true
 	return nil

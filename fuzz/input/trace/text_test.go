@@ -53,6 +53,17 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
+func TestLaterLinesAreKept(t *testing.T) {
+	const text = "swarm 1\nnodes master\nclock virtual seed 7 short-io\n\nmaster/r do PSYNC @info:master_replid @info:master_repl_offset+1\nmaster/r unmute\n"
+	tr, err := Parse("f", text)
+	if err != nil || string(tr.Text()) != text {
+		t.Fatalf("%v: %+v", err, tr)
+	}
+	if !tr.InVirtualTime(8).ShortIO || tr.InRealTime().ShortIO {
+		t.Error("want short reads and writes under each seed, and none in real time")
+	}
+}
+
 func TestErrorsNamePlaceAndCause(t *testing.T) {
 	const head = "swarm 1\nnodes master\n"
 	for text, want := range map[string]string{
@@ -71,6 +82,9 @@ func TestErrorsNamePlaceAndCause(t *testing.T) {
 		head + "master/c do ECHO \"a":       "f:3: a quotation is not closed",
 		head + "master/c do ECHO @bytes:-1": "f:3: @bytes:-1: want a number",
 		head + "master/c do ECHO @x:1":      "f:3: @x:1: there is no such placeholder",
+
+		head + "master/c do ECHO @info:a+b": "f:3: @info:a+b: want a field of INFO",
+		head + "clock real short-io":        "f:3: clock: want",
 
 		head + "master/c do EXEC  # it's here":      "f:3: a comment needs a line",
 		head + "master/c eval 1\t#busy":             "f:3: a comment needs a line",

@@ -61,6 +61,8 @@ type Setup struct {
 	// Virtual is set if the nodes run in virtual time, where Seed decides their randomness and the order of their turns.
 	Virtual bool
 	Seed    uint64
+	// ShortIO is set if Seed also cuts the nodes' reads and writes short. It needs Virtual.
+	ShortIO bool
 }
 
 // Has reports whether the cluster has a node.
@@ -87,8 +89,8 @@ func (s *Setup) Shards() []Shard {
 	return []Shard{{Master, 0, last}}
 }
 
-// IsPlain reports whether the cluster needs neither certificates nor a second build.
-func (s *Setup) IsPlain() bool { return !s.TLS && s.Reference == nil }
+// IsPlain reports whether the cluster needs no certificates, no second build and no short reads and writes.
+func (s *Setup) IsPlain() bool { return !s.TLS && s.Reference == nil && !s.ShortIO }
 
 // AppendOnly reports whether the nodes start with an append-only file.
 func (s *Setup) AppendOnly() bool { return slices.Contains(s.Start, [2]string{"appendonly", "yes"}) }
@@ -108,6 +110,7 @@ const (
 	Close Verb = "close"
 
 	Inline Verb = "inline" // is [Do] with a line of text in the place of RESP
+	Unmute Verb = "unmute" // reads on after [Mute]
 	Garble Verb = "garble" // sends one of [Garbage]
 	Await  Verb = "await"  // repeats a command for up to some milliseconds, until its reply matches a pattern
 )
@@ -197,7 +200,7 @@ func (t *Trace) With(steps []Step) *Trace { return &Trace{t.Setup, t.withoutUnch
 // InRealTime returns the same trace set to run in real time.
 func (t *Trace) InRealTime() *Trace {
 	out := t.With(t.Steps)
-	out.Virtual, out.Seed = false, 0
+	out.Virtual, out.Seed, out.ShortIO = false, 0, false
 	return out
 }
 

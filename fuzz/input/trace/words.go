@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // Placeholder is a kind of argument whose value is known only when its step runs. It is written as "@kind:operand".
@@ -18,6 +20,7 @@ const (
 	Addr     Placeholder = "addr"    // a role
 	ClientID Placeholder = "client"  // a connection to the same node
 	Reply    Placeholder = "reply"   // a command, such as DUMP, whose last string reply this is
+	Info     Placeholder = "info"    // a field of the last reply to INFO, which a number with its sign may follow
 	Millis   Placeholder = "ms"      // milliseconds from now, as a Unix time in milliseconds
 	Seconds  Placeholder = "s"       // seconds from now, as a Unix time in seconds
 	Bytes    Placeholder = "bytes"   // the length of a value
@@ -44,12 +47,28 @@ func Cut(arg string) (p Placeholder, operand string) {
 	return Placeholder(kind), operand
 }
 
+var infoOperand = lazyre.New(`^(\w+)([+-]\d{1,18})?$`)
+
+// InfoField splits the operand of [Info] into a field and what is added to its value. field is empty if the operand is malformed.
+func InfoField(operand string) (field string, plus int64) {
+	m := infoOperand.FindStringSubmatch(operand)
+	if m == nil {
+		return "", 0
+	}
+	plus, _ = strconv.ParseInt(m[2], 10, 64) // zero if there is no number
+	return m[1], plus
+}
+
 func checkPlaceholder(arg string) error {
 	switch p, operand := Cut(arg); p {
 	case "", ClientID, Reply:
 	case NodeID, Port, BusPort, Addr:
 		if !slices.Contains(ThreeShards, Role(operand)) {
 			return fmt.Errorf("%s: want master, replica, other, spare, third or standby after the colon", arg)
+		}
+	case Info:
+		if field, _ := InfoField(operand); field == "" {
+			return fmt.Errorf("%s: want a field of INFO after the colon, as in master_repl_offset or master_repl_offset+1", arg)
 		}
 	case Millis, Seconds, Bytes:
 		if n, err := strconv.Atoi(operand); err != nil || p == Bytes && !isLength(n) {

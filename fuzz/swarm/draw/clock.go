@@ -35,7 +35,7 @@ func (c Clocks) IsVirtual(seed uint64) bool {
 func (e *episode) drawVirtualSetup(seed uint64) {
 	s := &e.Setup
 	small, large := UsualShapes(e.Shapes)
-	*s = trace.Setup{Nodes: pick(e, small, small, large), Start: e.Usual(), Virtual: true, Seed: seed}
+	*s = trace.Setup{Nodes: pick(e, small, small, large), Start: e.Usual(), Virtual: true, Seed: seed, ShortIO: e.Chance(shortIOChance)}
 	for _, directives := range e.Starts {
 		name, chance := directives[0][0], startDirectiveChance
 		if name == "appendonly" || e.favored.directives[name] {

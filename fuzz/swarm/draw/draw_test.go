@@ -30,7 +30,7 @@ func redis(without ...string) *drive.Server {
 		"maxmemory": {Default: "0"}, "port": {Default: "7000"}, "dbfilename": {Default: "dump.rdb"}, "lfu-log-factor": {Default: "10"},
 		"maxmemory-policy": {Default: "noeviction"}, "masteruser": {}, "masterauth": {}, "cluster-node-timeout": {Default: "15000"},
 		"appendonly": {Default: "no"}, "key-load-delay": {Default: "0"}, "loading-process-events-interval-bytes": {Default: "2097152"},
-		trace.ChecksPayloads: {Default: "no"},
+		trace.ChecksPayloads: {Default: "no"}, redisChannel: {Default: "yes"},
 	}}
 }
 
@@ -70,10 +70,13 @@ func reached(m *Menu, seeds uint64, each func(*trace.Trace)) map[string]int {
 
 func TestTracesAreValidAndStayOnTheMachine(t *testing.T) {
 	m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes, Starts: withFile, Clocks: MostlyVirtual})
-	virtual := 0
+	virtual, short := 0, 0
 	counts := reached(m, 400, func(tr *trace.Trace) {
 		if tr.Virtual && !drive.NeedsRealTime(tr) {
 			virtual++
+		}
+		if tr.ShortIO {
+			short++
 		}
 		if back, err := trace.Parse("f", string(tr.Text())); err != nil || len(back.Steps) != len(tr.Steps) || back.String() != tr.String() {
 			t.Fatal(err)
@@ -89,6 +92,9 @@ func TestTracesAreValidAndStayOnTheMachine(t *testing.T) {
 	})
 	if virtual != 300 {
 		t.Errorf("%d of 400 traces can run in virtual time", virtual)
+	}
+	if short == 0 || short > virtual/4 {
+		t.Errorf("%d of them have short reads and writes", short)
 	}
 	for _, v := range events() {
 		if counts["event:"+v.name] == 0 {

@@ -49,7 +49,7 @@ type occurrence struct {
 }
 
 func events() []*event {
-	return slices.Concat(clientEvents, nodeEvents, clusterEvents, []*event{longWait, automaticFailover})
+	return slices.Concat(clientEvents, nodeEvents, clusterEvents, replicaEvents, []*event{longWait, automaticFailover})
 }
 
 // setting returns the condition that CONFIG SET takes some directives.

@@ -41,6 +41,8 @@ const (
 	// threeShardsChance and bothBuildsChance are low because six nodes cost more, and a mixed cluster lacks the new commands.
 	threeShardsChance = 0.08
 	bothBuildsChance  = 0.08
+	// shortIOChance is low because one such episode cuts thousands of calls, and two builds must run it again to compare their answers.
+	shortIOChance = 0.1
 	// timersChance applies to episodes with an append-only file, which replays their expiry times after they have passed.
 	timersChance = 0.4
 	// earlyReturnChance leaves most elections undisturbed.
@@ -235,4 +237,25 @@ var (
 	batchesMeanwhile = []int{0, 3, 8, 20}
 	// batchesBetween are for the gaps between the steps of an event.
 	batchesBetween = []int{0, 0, 3}
+)
+
+// These decide what a scripted replica does.
+const (
+	// usualOptionChance is high because a sync on two channels needs most of those options to get anywhere.
+	usualOptionChance = 0.85
+	// replicaModeChance is low because a node soon drops a replica that gets messages, and its stream cannot be checked.
+	replicaModeChance = 0.15
+	// earlyMuteChance leaves most replicas to stop reading at a later stage, or never.
+	earlyMuteChance = 0.3
+	// stayingReplicaChance lets later events meet a replica that is stuck. It is low because that one may hold up the real replica's sync.
+	stayingReplicaChance = 0.3
+)
+
+var (
+	// usualOptionShares range from a replica that announces nothing to one that looks real.
+	usualOptionShares = []float64{0, 0.5, 1}
+	// rareOptionShares are low because several of those options end a sync early.
+	rareOptionShares = []float64{0, 0, 0.1, 0.25}
+	// disturbanceCounts are small because about one disturbance in five ends the connection.
+	disturbanceCounts = []int{0, 1, 3, 6}
 )

@@ -97,7 +97,8 @@ type conn struct {
 	mu sync.Mutex
 	progress
 	transcriber
-	due dueReplies
+	due  dueReplies
+	feed feed
 	// marked is set once the end markers are queued.
 	marked bool
 	// lastStep and replies are for [Client].
@@ -148,6 +149,7 @@ func (c *conn) queue(q request) int {
 		c.drained = len(c.open) == 0 && c.answered > 0 && c.replyMode == counted
 	}
 	q.paired = c.replyMode == counted
+	c.followFeed(q.args)
 	c.open, c.replyMode = append(c.open, q), max(c.replyMode, c.replyModeAfter(q.args))
 	if q.garbage != "" {
 		c.replyMode, c.garbled = unframed, true
@@ -252,7 +254,15 @@ func (c *conn) receive(p []byte) {
 
 // takeAll consumes the complete replies, and returns the rest. c.mu is held.
 func (c *conn) takeAll(p []byte) []byte {
-	for {
+	for len(p) > 0 {
+		if c.feed.stage != noFeed {
+			n := c.takeFeed(p)
+			if n == 0 {
+				return p
+			}
+			p = p[n:]
+			continue
+		}
 		n, err := c.scanner.Scan(p)
 		switch {
 		case errors.Is(err, resp.ErrIncomplete):
@@ -273,6 +283,7 @@ func (c *conn) takeAll(p []byte) []byte {
 		}
 		p = p[n:]
 	}
+	return p
 }
 
 // violate keeps the first violation. c.mu is held.

@@ -134,6 +134,7 @@ func (p *promises) note(s *trace.Step, catalog *cmdgen.Catalog) {
 	case c == nil || c.Keyed:
 	case s.Node == trace.Spare && s.Is("CLUSTER", "REPLICATE", trace.NodeID.Of(trace.Master)):
 		p.reattaches = true
+	case s.Is("REPLCONF"), asksForSync(s.Args) && !slices.ContainsFunc(s.Args, isWord("FAILOVER")): // a scripted replica can only harm itself
 	case c.Reshapes():
 		p.reshaped = true
 	case c.Write && !s.Is("FUNCTION"): // such as FLUSHALL

@@ -8,10 +8,12 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/harness/step/matrix/used"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // steps runs the steps in order. If a node crashes, a trace in real time is cut there. In virtual time a shorter one would be another
@@ -57,6 +59,8 @@ func (r *run) prepare() {
 		for _, arg := range s.Args {
 			if p, command := trace.Cut(arg); p == trace.Reply {
 				r.lastReplies.Store(command, "0")
+			} else if p == trace.Info {
+				r.lastReplies.Store("INFO", "0")
 			}
 		}
 	}
@@ -158,6 +162,12 @@ func (r *run) connStep(c *conn, s *trace.Step) {
 	case trace.Mute:
 		c.mute(true)
 		return
+	case trace.Unmute:
+		c.mute(false)
+		if !c.node.paused {
+			r.world.deliver(r, c, s, false)
+		}
+		return
 	case trace.Close:
 		r.disconnect(c)
 		if !c.node.paused {
@@ -211,6 +221,16 @@ func (r *run) resolve(n *node, args []string) []string {
 	return out
 }
 
+// infoValue returns the value of [trace.Info]. A field that the last INFO lacks is zero.
+func (r *run) infoValue(field string, plus int64) string {
+	reply, _ := r.lastReplies.Load("INFO")
+	value := cmp.Or(state.ParseInfo(resp.Value{Kind: resp.Bulk, Str: []byte(reply.(string))})[field], "0")
+	if number, err := strconv.ParseInt(value, 10, 64); err == nil && plus != 0 {
+		return strconv.FormatInt(number+plus, 10)
+	}
+	return value
+}
+
 func (r *run) valueOf(n *node, p trace.Placeholder, operand string) string {
 	number, _ := strconv.ParseInt(operand, 10, 64) // the parser has checked those that must be numbers
 	switch named := r.node(trace.Role(operand)); p {
@@ -231,6 +251,8 @@ func (r *run) valueOf(n *node, p trace.Placeholder, operand string) string {
 	case trace.Reply:
 		reply, _ := r.lastReplies.Load(operand)
 		return reply.(string)
+	case trace.Info:
+		return r.infoValue(trace.InfoField(operand))
 	}
 	if c := r.conns[string(n.role)+"/"+operand]; c != nil {
 		return cmp.Or(c.state().id, nobody)

@@ -62,6 +62,9 @@ func (c *conn) transcribe(raw []byte) {
 	if raw == nil {
 		unasked.Kind = answers.Close
 	}
+	if raw != nil && c.feed.hasAsked && len(c.expected) == 0 { // a replica gets ids, offsets and snapshots, which no mask covers
+		return
+	}
 	if raw == nil || c.isMessage(raw) || len(c.expected) == 0 {
 		c.note(unasked, raw)
 		return

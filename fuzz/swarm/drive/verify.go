@@ -202,8 +202,11 @@ func (r *run) awaitTrim() error {
 	return err
 }
 
-// refusedStream matches what Redis logs when a command from its master fails.
-var refusedStream = lazyre.New(`== CRITICAL ==.*`)
+// These match what Redis logs when a command fails that has come from its master, and from a replica. INFO has one count for both.
+var (
+	refusedStream  = lazyre.New(`== CRITICAL ==.* error to its (?:master|primary).*`)
+	refusedReplica = lazyre.New(`== CRITICAL ==.* error to its replica`)
+)
 
 // checkStream looks for a replica that has answered its master with an error. Later writes may have covered up the difference behind it.
 func (r *run) checkStream() error {
@@ -213,6 +216,8 @@ func (r *run) checkStream() error {
 		}
 		info, err := n.info("stats")
 		switch count := info["unexpected_error_replies"]; {
+		case isPositive(count) && refusedReplica.MatchString(n.Log()) && !refusedStream.MatchString(n.Log()):
+			r.Facts.Add(outcome.NotPromised, 1) // a scripted replica has caused errors, and only the log says that there are no others
 		case isPositive(count):
 			r.spent = true
 			r.record(record.Violated(record.Replicas, "a replica fails on a command from its master", "%s counts %s errors\n%s", n.role, count, refusedStream.FindString(n.Log())))

@@ -115,6 +115,7 @@ func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Opt
 	defer end()
 	c := &cluster{setup: t.Setup, server: s, patience: Patience, spent: true}
 	config := s.virtualConfig(ctx, t.Seed, cmp.Or(o.Patience, Patience))
+	config.ShortIO = t.ShortIO
 	if s.checksBus(t) {
 		config.Tap = func(p virtual.Packet) { res.add(c.checkPacket(p)) }
 	}

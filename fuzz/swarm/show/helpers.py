@@ -19,7 +19,9 @@ NODES: Dict[str, "subprocess.Popen[bytes]"] = {}
 PORTS: Dict[str, int] = {}
 IDS: Dict[str, str] = {}
 CLIENTS: Dict[str, "Client"] = {}
+OPENED: List[Tuple[str, "Client"]] = []
 FILES: Dict[str, str] = {}
+LAST = {"INFO": ""}
 BEGUN = threading.Event()
 NOT_READY = re.compile(r"(?i)\b(CLUSTERDOWN|LOADING|TRYAGAIN|MASTERDOWN)\b|leader|not ready")
 
@@ -31,6 +33,7 @@ class Client:
         self.node, self.unsent, self.id, self.muted, self.closed, self.garbage = node, b"", 0, False, False, ""
         self.requests: List[Tuple[Any, ...]] = []
         self.replies: List[Any] = []
+        self.is_replica, self.feed = False, b""
         self.socket = socket.create_connection(("127.0.0.1", PORTS[node]))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.file = self.socket.makefile("rb")
@@ -38,6 +41,7 @@ class Client:
 
     def queue(self, *words: Any) -> None:
         self.requests.append(words)
+        self.is_replica = self.is_replica or str(words[0]).upper() in ("SYNC", "PSYNC")
         self.unsent += (f"*{len(words)}\r\n" + "".join(f"${len(str(w))}\r\n{w}\r\n" for w in words)).encode("latin-1")
 
     def call(self, *words: Any, wait: float = 9) -> Any:
@@ -51,7 +55,12 @@ class Client:
         try:
             while first := self.file.peek(1)[:1]:
                 until(lambda: not self.muted, 60)
+                if self.is_replica:
+                    self.feed += self.file.read1()
+                    continue
                 reply = self.read()
+                if isinstance(reply, str) and reply.startswith("# "):
+                    LAST["INFO"] = reply
                 self.replies += [reply] if first != b">" else []
         except (OSError, ValueError):
             pass
@@ -167,6 +176,7 @@ def begin(*actors: str) -> None:
 def client(actor: str) -> Client:
     if actor not in CLIENTS or CLIENTS[actor].closed:
         CLIENTS[actor] = Client(actor.split("/")[0])
+        OPENED.append((actor, CLIENTS[actor]))
         CLIENTS[actor].id = CLIENTS[actor].call("CLIENT", "ID", wait=1)
     return CLIENTS[actor]
 
@@ -219,6 +229,11 @@ def mute(actor: str) -> None:
     client(actor).muted = True
 
 
+def unmute(actor: str) -> None:
+    client(actor).muted = False
+    time.sleep(0.02)
+
+
 def close(actor: str) -> None:
     client(actor).close()
     del CLIENTS[actor]
@@ -232,6 +247,11 @@ def value(length: int) -> str:
 def last_reply(command: str) -> Any:
     pairs = [pair for c in CLIENTS.values() for pair in zip(c.requests, c.replies)]
     return ["0", *(reply for words, reply in pairs if words[0] == command and isinstance(reply, str) and reply[:1] != "-")][-1]
+
+
+def last_info(field: str, plus: int) -> Any:
+    text = [*re.findall(rf"\n{field}:(.*)\r", LAST["INFO"]), "0"][0]
+    return int(text) + plus if plus else text
 
 
 def pause(node: str) -> None:
@@ -356,7 +376,7 @@ def release() -> None:
     """Lets each client finish, and disconnects it."""
     for c in CLIENTS.values():
         c.muted = False
-        if not c.closed and c.call("ECHO", "end", wait=0.1) is ...:
+        if not c.closed and not c.is_replica and c.call("ECHO", "end", wait=0.1) is ...:
             until(lambda: "end" in c.replies or c.closed or ask(c.node, "CLIENT", "UNBLOCK", c.id, "ERROR") is None, 3)
     time.sleep(0.1)
     for c in CLIENTS.values():
@@ -451,6 +471,8 @@ def is_answered(c: Client) -> bool:
 def check_replies() -> None:
     release()
     for actor, c in CLIENTS.items():
+        if any(str(words[0]).upper() in ("SYNC", "PSYNC", "REPLCONF") for words in c.requests):
+            continue
         sent, got = len(c.requests), len(c.replies)
         assert not c.garbage, f"{actor} has got a malformed reply, at {c.garbage!a:.80}"
         assert c.requests[-1] == ("ECHO", "end") and "Protocol error" not in str(c.replies), f"the server has closed {actor}"
@@ -458,6 +480,22 @@ def check_replies() -> None:
             assert "end" in c.replies or is_answered(c), f"{actor} gets no reply to its last request"
         else:
             assert got == sent, f"{actor} has sent {sent} requests, and got {got} replies"
+
+
+def check_feed(actor: str) -> None:
+    """Checks the framing of what a scripted replica has received: an answer, a snapshot unless it continues, and commands."""
+    c = next(c for name, c in reversed(OPENED) if name == actor and c.is_replica)
+    c.muted = False
+    time.sleep(1)
+    head = re.match(rb"(?:\n|\+[^\r]*\r\n|\$ENDOFF:[^\r]*\r\n)*(?:\$EOF:([^\r]+)\r\n|\$(\d+)\r\n)?", c.feed)
+    assert head
+    rest = c.feed[head.end() + int(head[2] or 0):]
+    if head[1]:
+        assert any("eof" in words for words in c.requests), f"{actor} has not announced eof, and gets {head[0]!r}"
+        rest = rest.partition(head[1])[2]
+    while part := re.match(rb"\n|\*\d+\r\n|\$(\d+)\r\n", rest):
+        rest = rest[part.end() + (int(part[1]) + 2 if part[1] else 0):]
+    assert b"\r\n" not in rest, f"{actor} gets {rest[:80]!r} in the place of a command"
 
 
 def check_blocked() -> None:
@@ -515,6 +553,6 @@ def main(scenario: Callable[[], None], config: List[str], arguments: List[str], 
                 process.kill()
                 process.wait()
         shutil.rmtree(os.getcwd())
-        for clear in NODES.clear, PORTS.clear, IDS.clear, CLIENTS.clear, BEGUN.clear:
+        for clear in NODES.clear, PORTS.clear, IDS.clear, CLIENTS.clear, OPENED.clear, BEGUN.clear:
             clear()
     print(f"The bug has not shown in {attempts} attempts.")

@@ -47,6 +47,9 @@ func Page(res *drive.Result, v *record.Violation, s *drive.Server) *bugpage.Page
 		Setup: setupOf(&res.Trace.Setup), Arguments: bugpage.JoinArguments(bugpage.ArgumentsOf(s.Driver.Identity())), Steps: transcript(res),
 		Expected: expectations[v.Check], Actual: v.Cause + ": " + detail, Stack: more,
 	}
+	if drive.IsOfFeed(v) {
+		p.Expected = "A replica gets a snapshot in a form that it has announced, and then only commands."
+	}
 	if strings.Count(p.Steps, "\n") > bugpage.MaxLines { // the page will leave steps out
 		p.Trigger = suspects(res, v)
 	}
@@ -84,6 +87,9 @@ func setupOf(s *trace.Setup) string {
 	if s.TLS {
 		parts = append(parts, "all connections use TLS")
 	}
+	if s.ShortIO {
+		parts = append(parts, "reads and writes on sockets are often short, as on a slow network")
+	}
 	return "The node " + strings.Join(parts, "; ") + "."
 }
 
@@ -94,6 +100,7 @@ var remarks = map[trace.Verb]string{
 	trace.Tear:           "send only a part of the next command, and the rest with the one after it",
 	trace.Inline:         "send the next command as a line of text, as telnet does",
 	trace.Mute:           "WHO stops reading its replies",
+	trace.Unmute:         "WHO reads its replies again",
 	trace.Close:          "WHO disconnects",
 	trace.Pause:          "kill -STOP WHO",
 	trace.Resume:         "kill -CONT WHO",
@@ -169,7 +176,7 @@ func remarkOn(s *trace.Step) string {
 var placeholders = map[trace.Placeholder]string{
 	trace.NodeID: "<id-of-%s>", trace.Port: "<port-of-%s>", trace.BusPort: "<bus-port-of-%s>", trace.Addr: "<address-of-%s>",
 	trace.ClientID: "<client-id-of-%s>", trace.Reply: "<reply-to-%s>", trace.Millis: "<now-in-ms+%s>", trace.Seconds: "<now-in-seconds+%s>",
-	trace.Bytes: "<%s-bytes>",
+	trace.Bytes: "<%s-bytes>", trace.Info: "<%s-of-the-last-INFO>",
 }
 
 func spelled(args []string) []string {

@@ -22,7 +22,7 @@ var endings = map[record.Check]string{
 }
 
 // Script returns a program that shows a violation with only the server's binary, in at most the given number of attempts. It is nil for a cluster
-// that needs more: certificates, a second build, the user's hook, or virtual time.
+// that needs more: certificates, a second build, short reads and writes, the user's hook, or virtual time.
 func Script(t *trace.Trace, v *record.Violation, s *drive.Server, attempts int) []byte {
 	if !t.IsPlain() || s.Hook != "" || v.Check == record.Turns || v.Check.IsRule() { // a script sees neither turns nor the bus
 		return nil
@@ -126,7 +126,7 @@ func (p *program) step(n trace.Role, s *trace.Step) {
 	case trace.Eval:
 		p.add("do(%s, %s)", actor, p.arguments(n, trace.Script(s, p.calls[actor])))
 		delete(p.calls, actor)
-	case trace.Mute, trace.Close:
+	case trace.Mute, trace.Unmute, trace.Close:
 		p.add("%s(%s)", s.Verb, actor)
 	case trace.Pause, trace.Resume, trace.Kill, trace.Restart:
 		p.add("%s(%q)", s.Verb, n)
@@ -149,6 +149,10 @@ func (p *program) end(v *record.Violation) {
 	}
 	if v.Check == record.Blocked {
 		p.add("check_blocked()")
+	}
+	if drive.IsOfFeed(v) {
+		p.add("check_feed(%s)", literal(strings.SplitN(v.Detail, ":", 2)[0]))
+		return
 	}
 	if v.Check == record.Replies {
 		p.add("check_replies()")
@@ -192,6 +196,7 @@ func (p *program) arguments(n trace.Role, args []string) string {
 func (p *program) expression(n trace.Role, arg string) string {
 	kind, operand := trace.Cut(arg)
 	number, _ := strconv.Atoi(operand) // the parser has checked those that must be numbers
+	field, plus := trace.InfoField(operand)
 	node := trace.Role(operand)
 	if !p.trace.Has(node) {
 		node = trace.Master
@@ -203,6 +208,7 @@ func (p *program) expression(n trace.Role, arg string) string {
 		trace.Addr:     fmt.Sprintf(`"%s:" + str(PORTS[%q])`, trace.Host, node),
 		trace.ClientID: fmt.Sprintf("client(%s).id", literal(string(n)+"/"+operand)),
 		trace.Reply:    fmt.Sprintf("last_reply(%s)", literal(operand)),
+		trace.Info:     fmt.Sprintf("last_info(%q, %d)", field, plus),
 		trace.Millis:   fmt.Sprintf("int(time.time() * 1000) + %d", number),
 		trace.Seconds:  fmt.Sprintf("int(time.time()) + %d", number),
 		trace.Bytes:    fmt.Sprintf("value(%d)", number),
