@@ -41,7 +41,7 @@ func (e *Engine) runReference(ctx context.Context, target *drive.Result, o drive
 	if !t.Virtual || e.referenceKind() != refkind.OtherBuild {
 		return nil, nil
 	}
-	if isCompared := o.Transcribe && !t.ShortIO && e.inCommon(t) == t; !isCompared && target.Violations == nil {
+	if isCompared := o.Transcribe && e.inCommon(t) == t; !isCompared && target.Violations == nil {
 		return nil, nil
 	}
 	return e.run(ctx, e.reference, t, o)
@@ -80,19 +80,20 @@ func noteBroken(res *drive.Result) {
 // compare counts the answers of an episode, and returns nil unless some differ. reference is the result of [Engine.runReference].
 func (e *Engine) compare(ctx context.Context, target, reference *drive.Result, stats *campaign.Stats) (_ *answers.Mismatch, err error) {
 	c := &comparison{engine: e, trace: target.Trace, reference: reference, target: target}
-	common := e.inCommon(c.trace)
-	if common != c.trace {
+	if common := e.inCommon(c.trace); common != c.trace {
 		stats.Facts.Add(outcome.ReferenceLacks, max(1, len(c.trace.Steps)-len(common.Steps)))
-	}
-	if common.ShortIO { // the cuts depend on how a build reads and writes, and show in the order of commands and in what a node says of its buffers
-		common = e.traits.without(common, shortIO)
-	}
-	if common != c.trace {
 		if c, err = e.runBoth(ctx, common); err != nil {
 			return nil, err
 		}
 	}
 	found, others := c.Pair().Compare()
+	// The cuts depend on how a build reads and writes. They show in the order of commands, and in what a node says of its buffers.
+	if found != nil && c.trace.ShortIO {
+		if c, err = e.runBoth(ctx, e.traits.without(c.trace, shortIO)); err != nil {
+			return nil, err
+		}
+		found, others = c.Pair().Compare()
+	}
 	stats.Facts.Merge(others)
 	stats.Facts.Add(outcome.AfterFailure, max(0, c.Steps()-c.target.Transcript.Reached))
 	if found == nil {

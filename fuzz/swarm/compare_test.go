@@ -38,7 +38,7 @@ func TestOneChangeIsOneEntry(t *testing.T) {
 }
 
 // A build that writes its replies in another way may answer otherwise while its writes are cut short. Any other change still shows.
-func TestAnswersAreComparedWithoutShortIO(t *testing.T) {
+func TestChangeMustShowWithoutShortIO(t *testing.T) {
 	t.Parallel()
 	tr := traceOf("SET {b}k v", "INFO", "STRLEN {b}k").InVirtualTime(1)
 	tr.ShortIO = true

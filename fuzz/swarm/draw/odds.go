@@ -41,7 +41,7 @@ const (
 	// threeShardsChance and bothBuildsChance are low because six nodes cost more, and a mixed cluster lacks the new commands.
 	threeShardsChance = 0.08
 	bothBuildsChance  = 0.08
-	// shortIOChance is low because one such episode cuts thousands of calls, and two builds must run it again to compare their answers.
+	// shortIOChance is low because one such episode cuts thousands of calls, and two builds must run it again if their answers differ.
 	shortIOChance = 0.1
 	// timersChance applies to episodes with an append-only file, which replays their expiry times after they have passed.
 	timersChance = 0.4
