@@ -92,7 +92,9 @@ func (e *Engine) compare(ctx context.Context, target, reference *drive.Result, s
 		if c, err = e.runBoth(ctx, e.traits.without(c.trace, shortIO)); err != nil {
 			return nil, err
 		}
-		found, others = c.Pair().Compare()
+		if found, others = c.Pair().Compare(); found == nil {
+			stats.Facts.Add(outcome.NotPromised, 1)
+		}
 	}
 	stats.Facts.Merge(others)
 	stats.Facts.Add(outcome.AfterFailure, max(0, c.Steps()-c.target.Transcript.Reached))
