@@ -86,12 +86,22 @@ func parse(text string) (*syntax.File, error) {
 		return nil, ErrIncomplete
 	}
 	if e, ok := errors.AsType[syntax.ParseError](err); ok {
-		if strings.Contains(e.Text, "unclosed here-document") {
-			return nil, ErrIncomplete
-		}
 		return nil, errors.New(e.Text)
 	}
+	if err == nil && hasOpenDocument(file) {
+		return nil, ErrIncomplete
+	}
 	return file, err
+}
+
+// hasOpenDocument reports whether a here-document lacks its closing word. The parser ends such a document with the text, as bash does.
+func hasOpenDocument(file *syntax.File) bool {
+	for node := range syntax.Preorder(file) {
+		if r, is := node.(*syntax.Redirect); is && (r.Op == syntax.Hdoc || r.Op == syntax.DashHdoc) && !r.ClosePos.IsValid() {
+			return true
+		}
+	}
+	return false
 }
 
 // Read returns the programs that a text starts, in order. The error is for a text that bash would not accept.
