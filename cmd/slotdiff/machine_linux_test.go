@@ -28,7 +28,9 @@ func TestFullDiskBlamesNoServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	const (
-		fill      = `cat /dev/zero >"$TMPDIR/fill" 2>/dev/null; `
+		fill = `cat /dev/zero >"$TMPDIR/fill" 2>/dev/null; `
+		// Reruns go on side by side, so one of them would see the disk that another has filled.
+		fillOnce  = `mkdir "$ONCE" 2>/dev/null && { ` + fill + `rm "$TMPDIR/fill"; }; `
 		complain  = `echo 'Write error while saving DB: No space left on device'; `
 		crashes   = "node a\n----\nok\n\na DEBUG SEGFAULT\n----\n+OK\n"
 		injected  = "node a\n----\nok\n\na disk full at=1\n----\nok\n\na DEBUG SEGFAULT\n----\n+OK\n"
@@ -45,7 +47,7 @@ func TestFullDiskBlamesNoServer(t *testing.T) {
 		"no inodes":                {largeDisk, crashes, `for i in $(seq 200); do true >"$TMPDIR/$i"; done 2>/dev/null; `, 3},
 		"too small for its file":   {smallDisk, crashes, complain, 3},
 		"complaint despite room":   {largeDisk, crashes, complain, 1},
-		"full and freed":           {smallDisk, crashes, fill + `rm "$TMPDIR/fill"; `, 1},
+		"full and freed":           {smallDisk, crashes, fillOnce, 1},
 		"complaint about injected": {smallDisk, injected, complain, 1},
 	} {
 		commands := []string{"run a.case --oracle recorded"}

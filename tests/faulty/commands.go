@@ -16,7 +16,7 @@ const canned = "\x00canned"
 func (p *proxy) relayCommands(client, node net.Conn) {
 	go func() {
 		defer client.Close()
-		for r := resp.NewReader(node, resp.Limits{}); ; {
+		for r := resp.NewReader(node, resp.NoLimits()); ; { // a line of MONITOR is as long as its command
 			v, err := r.Read()
 			if err != nil {
 				return
