@@ -53,6 +53,24 @@ func TestChangeMustShowWithoutShortIO(t *testing.T) {
 	}
 }
 
+// This is what that rule misses: a wrong answer that needs the cuts passes, and is counted.
+func TestChangeOnlyUnderShortIOIsCounted(t *testing.T) {
+	t.Parallel()
+	tr := traceOf("SET {b}k v", "STRLEN {b}k").InVirtualTime(1)
+	tr.ShortIO = true
+	e := gateOf(new(store), &store{stream: 1, patches: map[string]patch{"STRLEN": func(c call) string {
+		if c.shortIO {
+			return always(":-5")(c)
+		}
+		return always(":1")(c)
+	}}}, nil)
+	c, _ := e.runBoth(t.Context(), tr) // a store has no errors
+	var stats campaign.Stats
+	if m, err := e.compare(t.Context(), c.target, c.reference, &stats); m != nil || err != nil || stats.Facts[outcome.NotPromised] != 1 {
+		t.Errorf("got %+v, %v and the counts %v", m, err, stats.Facts)
+	}
+}
+
 func TestDifferentDataNamesTheKeyAndBothValues(t *testing.T) {
 	t.Parallel()
 	v := compareAll(t, map[string]patch{"APPEND": appending("!")}, nil, traceOf("APPEND {b}k v", "STRLEN {b}k").InVirtualTime(1))
