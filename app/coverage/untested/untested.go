@@ -41,7 +41,7 @@ type Options struct {
 	ListsNames bool
 	// FailUnreached fails a run in which the target has accepted no call of a new command or directive.
 	FailUnreached bool
-	// FailUnused fails a run whose target has a command that no case sends. Built-in cases count even if the run leaves them out.
+	// FailUnused fails a run whose target has a command that no case sends. The cases of the node's gate count even if the run leaves them out.
 	FailUnused bool
 }
 
@@ -157,18 +157,18 @@ func (u *Search) Find(ctx context.Context, s *gate.Suite, selected []*scenario.C
 			found.Coverage.Error = err.Error()
 		}
 	}
-	cases := append(storedCases(), selected...)
+	valkey, _ := catalog.Valkey()
+	tls, _ := catalog.TLS()
+	cases := slices.Concat(casesOfNode(), valkey, tls, selected)
 	found.Commands, found.Directives = vocabulary.Compare(slowdown.With(ctx, s.Slowdown()), s.Oracle, s.Target, cases, results)
 	return found, exit.Prefixed(u.flag(), err)
 }
 
-// storedCases returns the cases whose answers are compared. It leaves out files with errors, which the selection has reported.
-func storedCases() []*scenario.Case {
+// casesOfNode returns the built-in cases that run on the bundled node. It leaves out files with errors, which the selection has reported.
+func casesOfNode() []*scenario.Case {
 	all, _ := scenario.LoadAll(catalog.FS())
-	valkey, _ := catalog.Valkey()
-	tls, _ := catalog.TLS()
 	node, _ := catalog.Node()
-	return slices.Concat(all, valkey, tls, node)
+	return append(all, node...)
 }
 
 // DemandCases applies [Options].FailUnused.
@@ -176,7 +176,7 @@ func (u *Search) DemandCases(ctx context.Context, s *gate.Suite, selected []*sce
 	if !u.FailUnused || errors.Is(ctx.Err(), context.Canceled) {
 		return nil
 	}
-	commands, _ := vocabulary.Compare(slowdown.With(ctx, s.Slowdown()), nil, s.Target, append(storedCases(), selected...), nil)
+	commands, _ := vocabulary.Compare(slowdown.With(ctx, s.Slowdown()), nil, s.Target, append(casesOfNode(), selected...), nil)
 	if commands.Error != "" {
 		return fmt.Errorf("the profile %s needs a target that lists its commands: %s", profile.Node, commands.Error)
 	}
