@@ -88,11 +88,12 @@ func (s *Server) probe(ctx context.Context, d oracle.Driver) {
 		defer conn.Close()
 		reply, _ := conn.Do("CLIENT", "UNBLOCK", nobody, "ERROR")
 		s.Unblocks = reply.Kind == resp.Integer
-		s.ReadsInline = readsInline(conn)
+		s.ReadsInline = !s.Lacks.Has(feature.Inline) && readsQuotes(conn)
 	}
 }
 
-func readsInline(conn *client.Conn) bool {
+// readsQuotes reports whether an inline command may have quotes and escapes, which the feature inline does not promise.
+func readsQuotes(conn *client.Conn) bool {
 	const enough = 2 * time.Second // a server without that form may wait for more
 	if conn.Write([]byte(`ECHO "a\x20b c"`+"\r\n")) != nil {
 		return false
