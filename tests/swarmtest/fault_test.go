@@ -159,7 +159,7 @@ func unreplicated(command string) fault {
 	}}
 }
 
-// redisPreloading returns Redis with the fault in a C file, whose functions come before those of virtual time.
+// redisPreloading returns Redis with a preloaded fault, compiled from a C file. The fault's library is loaded before the library for virtual time.
 func redisPreloading(t *testing.T, source string) oracle.Driver {
 	t.Helper()
 	library := filepath.Join(t.TempDir(), "fault.so")

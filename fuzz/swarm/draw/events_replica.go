@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 )
 
-// This file has the events in which clients play a replica, and do what no real one would.
+// This file has the events in which a client acts as a replica, and does what no real replica would.
 
 var replicaEvents = []*event{
 	{
@@ -41,7 +41,7 @@ var (
 	}
 )
 
-// announce sends each option in a request of its own, so that one which is refused does not hide the others.
+// announce sends each option in a request of its own, because a server ignores the rest of a REPLCONF after an option that it refuses.
 func (e *episode) announce(c client, options ...string) {
 	for _, option := range options {
 		e.add(c, trace.Do, strings.Fields("REPLCONF "+option)...)
@@ -58,7 +58,7 @@ func (e *episode) newReplica(n trace.Role, options ...string) client {
 	return c
 }
 
-// offset returns the placeholder of an offset, at a distance from that in the last INFO.
+// offset returns an argument that stands for master_repl_offset in the last reply to INFO, plus distance.
 func offset(distance int) string {
 	return trace.Info.Of(fmt.Sprintf("master_repl_offset%+d", distance))
 }

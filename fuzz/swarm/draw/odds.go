@@ -247,7 +247,7 @@ const (
 	replicaModeChance = 0.15
 	// earlyMuteChance leaves most replicas to stop reading at a later stage, or never.
 	earlyMuteChance = 0.3
-	// stayingReplicaChance lets later events meet a replica that is stuck. It is low because that one may hold up the real replica's sync.
+	// stayingReplicaChance lets later events meet a replica that is stuck. It is low because a stuck replica may hold up the real replica's sync.
 	stayingReplicaChance = 0.3
 )
 

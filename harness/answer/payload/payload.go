@@ -4,10 +4,10 @@ package payload
 import (
 	"encoding/binary"
 	"fmt"
-	"hash/crc64"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/slotdiff/slotdiff/internal/rdbsum"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -18,8 +18,6 @@ type Payload struct {
 	// Intact is set if the checksum is right.
 	Intact bool
 }
-
-var jones = crc64.MakeTable(0x95ac9329ac4bc9b5)
 
 // Parse reads a quoted string as a payload. ok is false if it is too short to be one.
 func Parse(quoted string) (p Payload, ok bool) {
@@ -38,17 +36,14 @@ func Read(b []byte) (p Payload, ok bool) {
 	}
 	end := len(b) - sumLen
 	version := binary.LittleEndian.Uint16(b[end-versionLen:])
-	return Payload{string(b[:end-versionLen]), version, version != 0 && checksum(b[:end]) == binary.LittleEndian.Uint64(b[end:])}, true
+	return Payload{string(b[:end-versionLen]), version, version != 0 && rdbsum.Of(b[:end]) == binary.LittleEndian.Uint64(b[end:])}, true
 }
 
 // Sealed returns the body with its version and a valid checksum, as RESTORE takes it.
 func (p Payload) Sealed() string {
 	b := binary.LittleEndian.AppendUint16([]byte(p.Body), p.Version)
-	return string(binary.LittleEndian.AppendUint64(b, checksum(b)))
+	return string(binary.LittleEndian.AppendUint64(b, rdbsum.Of(b)))
 }
-
-// checksum is Redis's CRC-64, which inverts neither the start value nor the result.
-func checksum(b []byte) uint64 { return ^crc64.Update(^uint64(0), jones, b) }
 
 // escapeUTF8 escapes the bytes beyond ASCII. A case leaves those of a checksum unescaped where they happen to form a character.
 func escapeUTF8(text string) string {

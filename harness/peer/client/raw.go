@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// ReadRaw returns the next message that is not RESP. size returns the length of the message at the start of its argument, or zero if that
-// is incomplete. The errors are those of [Conn.ReadContext], and a timeout consumes nothing.
+// ReadRaw returns the next message that is not RESP. size returns the length of the message at the start of its argument, or zero if the
+// message is incomplete. The error is a timeout, [ErrClosed] or [ErrTooLarge]. A timeout consumes nothing.
 func (c *Conn) ReadRaw(ctx context.Context, d time.Duration, size func([]byte) int) ([]byte, error) {
 	if err := c.await(ctx, d, func(b []byte) bool { return size(b) > 0 }); err != nil {
 		return nil, err

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/rdbsum"
 )
 
 // Message is one line or one snapshot from a master. The zero value is a keepalive.
 type Message struct {
-	// Line has placeholders for ReplID and Channel. It is empty in a snapshot.
+	// Line is the text of a line, with <replid> and <channel> in the place of ReplID and Channel. It is empty for a snapshot.
 	Line string
 	// ReplID is the replication id that the line names, and Channel the client id with which a replica pairs its two connections. Each may be empty.
 	ReplID, Channel string
@@ -54,10 +56,16 @@ const replIDLen = 40
 func parseLine(line string) (m Message) {
 	words := strings.Split(line, " ")
 	isOffset := strings.HasPrefix(line, "$ENDOFF:") // Valkey: the offset, replication id, database and client id
-	if (isOffset || words[0] == "+FULLRESYNC" || words[0] == "+CONTINUE") && len(words) > 1 && len(words[1]) == replIDLen {
+	namesHistory := isOffset || words[0] == "+FULLRESYNC" || words[0] == "+CONTINUE"
+	// An id of another length stays in the line, so that the comparison shows it.
+	hasValidID := len(words) > 1 && len(words[1]) == replIDLen
+	if namesHistory && hasValidID {
 		m.ReplID, words[1] = words[1], "<replid>"
 	}
-	if last := len(words) - 1; isOffset && last == 3 || words[0] == "+RDBCHANNELSYNC" && last == 1 {
+	last := len(words) - 1
+	endsInValkeyChannel := isOffset && last == 3
+	endsInRedisChannel := words[0] == "+RDBCHANNELSYNC" && last == 1
+	if endsInValkeyChannel || endsInRedisChannel {
 		if _, err := strconv.ParseUint(words[last], 10, 64); err == nil {
 			m.Channel, words[last] = words[last], "<channel>"
 		}
@@ -87,7 +95,7 @@ func (m Message) Lines(version bool) []string {
 	if sum := r.take(8); r.problem == "" {
 		if len(r.rest) > 0 {
 			r.problem = "bytes follow its checksum"
-		} else if got := binary.LittleEndian.Uint64(sum); got != 0 && got != checksum(m.file[:len(m.file)-8]) { // zero means none
+		} else if got := binary.LittleEndian.Uint64(sum); got != 0 && got != rdbsum.Of(m.file[:len(m.file)-8]) { // zero means none
 			r.problem = "its checksum is wrong"
 		}
 	}

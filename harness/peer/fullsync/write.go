@@ -1,5 +1,5 @@
-// Package fullsync writes and reads what a master sends for a full synchronization, so that a case can play the master or the replica. It
-// knows only strings and function libraries, and does no I/O.
+// Package fullsync writes and reads what a master sends for a full synchronization, so that a case can act as the master or the replica.
+// It knows only strings and function libraries, and does no I/O.
 //
 //	b := fullsync.Snapshot{Keys: []fullsync.Key{{"k", "v"}}, End: fullsync.Mark}.Bytes()
 //	m, n := fullsync.Next(b)     // n is zero until b has a complete message
@@ -9,9 +9,10 @@ package fullsync
 import (
 	"encoding/binary"
 	"fmt"
-	"hash/crc64"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/rdbsum"
 )
 
 // End says how a replica finds the end of a snapshot.
@@ -93,13 +94,8 @@ func (s Snapshot) file() []byte {
 		return b
 	}
 	b = append(b, opEOF)
-	return binary.LittleEndian.AppendUint64(b, checksum(b))
+	return binary.LittleEndian.AppendUint64(b, rdbsum.Of(b))
 }
-
-var jones = crc64.MakeTable(0x95ac9329ac4bc9b5)
-
-// checksum is Redis's CRC-64, which inverts neither its start value nor its result.
-func checksum(b []byte) uint64 { return ^crc64.Update(^uint64(0), jones, b) }
 
 func appendStrings(b []byte, list ...string) []byte {
 	for _, s := range list {
