@@ -63,6 +63,7 @@ func execute(ctx context.Context, r *opened) *executed {
 	defer hideCounters()
 	began := time.Now()
 	settings.Added, settings.Entries = r.addedNames(ctx), &r.carrier.Entries
+	settings.Prefer = r.preferences(ctx)
 	fuzzers := r.beginFuzzers(ctx, settings, e.out)
 	e.cases = r.suite.Run(ctx, r.Cases, fuzzers.Overlapping(ctx, settings, len(r.Cases)))
 	fuzzers.AwaitSearch(e.cases)

@@ -43,8 +43,8 @@ type opened struct {
 	start   *evidence.Start
 	dir     *evidence.Run
 	builds  evidence.Builds
-	// change is the diff of the target's source since the reference's commit. The swarm favors the commands and directives that the diff names. It may
-	// be empty.
+	// change is the diff of the target's source since the reference's commit. The cases about its functions begin first, and the swarm favors the
+	// commands and directives that it names. It may be empty.
 	change string
 	// held returns why a case is skipped if a baseline's "hold" line forbids one of its packets, and otherwise "".
 	held func(*scenario.Case) string
@@ -150,9 +150,7 @@ func (r *opened) openServers(ctx context.Context) (*linecov.Base, error) {
 	if r.search, err = untested.Begin(ctx, wanted, r.breakpointBase(ctx, base)); err != nil {
 		return nil, err
 	}
-	if r.episodes.Swarm.Searches() {
-		r.change = r.Servers.ChangeSince(ctx, cmp.Or(base, r.search.Base()), r.Output.Warn)
-	}
+	r.change = r.Servers.ChangeSince(ctx, cmp.Or(base, r.search.Base()), r.Output.Warn)
 	sides := r.Servers.Sides(r.Output.Status())
 	if r.Command == commandRun {
 		sides.Oracle = r.Servers.Oracle // keep --oracle none, so that it is refused and not taken for the recording

@@ -150,6 +150,8 @@ type Run struct {
 	Seed uint64
 	// Parallel is how many cases run at once. Zero picks a number for the machine.
 	Parallel int
+	// Prefer selects the cases that begin first, the strongest preference first.
+	Prefer []suite.Preference
 	// Lag delays steps and packets at random, by at most this much.
 	Lag time.Duration
 	// Relay injects a fault into the target's traffic. It may be nil.
@@ -275,7 +277,7 @@ func withoutCase(f func(*verdict.Result)) func(*scenario.Case, *verdict.Result) 
 func (s *Suite) config(r Run) runner.Config {
 	cfg := runner.Config{
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true, Substitute: s.Substitute,
-		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
+		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast, Prefer: r.Prefer,
 		Causes: s.causesWith(r.Added), Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
 		ReferenceLacks: s.referenceLacks, Snapshot: !s.Baseline.AllowsUnrecorded(), Listed: s.Baseline.ListsAll,
 		ReferenceKind: s.ReferenceKind(),

@@ -89,6 +89,8 @@ type Config struct {
 	SkipEnd bool
 	// Again configures how RunAll retries the cases that did not pass. If it is nil, there are no retries.
 	Again *suite.Retry
+	// Prefer selects the cases that RunAll begins first, the strongest preference first.
+	Prefer []suite.Preference
 	// FailFast stops RunAll at the first failure that reproduces, or at the first failure if there are no retries.
 	FailFast bool
 	// Probed is what the probe has found out about the target. If it is nil, the target is assumed to have every feature, and a failed set-up step

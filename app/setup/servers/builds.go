@@ -46,7 +46,7 @@ func (f Flags) ChangeSince(ctx context.Context, base *linecov.Base, warn func(st
 	}
 	diff, err := base.Diff(ctx, f.WorkTree(ctx))
 	if err != nil {
-		warn("fuzz swarm cannot favor what has changed since the base commit: " + safetext.Line(err.Error()))
+		warn("the run cannot favor what has changed since the base commit: " + safetext.Line(err.Error()))
 	}
 	return diff
 }

@@ -17,7 +17,7 @@ type Admission struct {
 // NewAdmission returns an Admission for the cases that run on these drivers.
 func NewAdmission(d Drivers) *Admission {
 	lazyTimers()
-	return &Admission{pressure: pressure{starts: newGate()}, room: newCapacities(d)}
+	return &Admission{pressure: pressure{turn: make(Gate, 1), starts: newGate()}, room: newCapacities(d)}
 }
 
 // Watch measures the load of the machine until ctx ends. It must be running while cases enter.

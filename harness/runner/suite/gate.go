@@ -6,13 +6,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
-// Gate limits how many servers start at once, across all cases. Starting is CPU-heavy, and many starts would starve the servers that are
-// running. A nil Gate has no limit.
+// Gate limits how many goroutines do something at once, above all how many servers start across all cases. Starting is CPU-heavy, and many starts
+// would starve the servers that are running. A nil Gate has no limit.
 type Gate chan struct{}
 
 func newGate() Gate { return make(Gate, 2*resources.CPUs()) }
 
-// Enter waits for a turn to start a server, or returns ctx's error. After it succeeds, the caller must call Leave.
+// Enter waits for a turn, or returns ctx's error. After it succeeds, the caller must call Leave.
 func (g Gate) Enter(ctx context.Context) error {
 	if g == nil {
 		return nil

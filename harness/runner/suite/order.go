@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
+	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
@@ -21,25 +24,68 @@ func LongestFirst(cases []*scenario.Case) []int {
 	return order
 }
 
-// fewCases is how many cases are over too soon for their progress to matter.
-const fewCases = 100
+// FewCases is how many cases are over too soon for their progress to matter.
+const FewCases = 100
 
 // turnover is about how long it takes for as many cases to end as may run at once.
 const turnover = 4 * time.Second
 
-// evenly returns the indexes of the cases in the order in which they begin, parallel at a time. Long and short ones are mixed, so that the
-// suite advances at a steady rate and those that wait leave the processors to those that do not. A long case still begins early enough to
-// end with the others.
-func evenly(cases []*scenario.Case, parallel int) []int {
+// Preference selects cases that are likelier to fail than others, such as those that have failed before.
+type Preference func(*scenario.Case) bool
+
+// learnedOrder has the position of each case in [fixtures.Order].
+var learnedOrder = sync.OnceValue(func() map[string]int {
+	positions := map[string]int{}
+	for line := range strings.Lines(fixtures.Order) {
+		if !strings.HasPrefix(line, "#") {
+			positions[strings.TrimSpace(line)] = len(positions)
+		}
+	}
+	return positions
+})
+
+// likeliest returns the indexes of the cases that are likeliest to fail: those of each preference in turn, and then the others of [fixtures.Order].
+// That file also orders the cases of one preference.
+func likeliest(cases []*scenario.Case, preferences []Preference) (first []int) {
+	type key struct{ preference, position int }
+	keys, last := make([]key, len(cases)), key{len(preferences), len(learnedOrder())}
+	for i, c := range cases {
+		keys[i] = last
+		if at := slices.IndexFunc(preferences, func(prefers Preference) bool { return prefers(c) }); at >= 0 {
+			keys[i].preference = at
+		}
+		if at, listed := learnedOrder()[c.Name()]; listed {
+			keys[i].position = at
+		}
+		if keys[i] != last {
+			first = append(first, i)
+		}
+	}
+	slices.SortStableFunc(first, func(a, b int) int {
+		return cmp.Or(cmp.Compare(keys[a].preference, keys[b].preference), cmp.Compare(keys[a].position, keys[b].position))
+	})
+	return first
+}
+
+// schedule returns the indexes of the cases in the order in which they begin, parallel at a time. The [likeliest] lead. After those, long and short
+// ones are mixed, so that the suite advances at a steady rate and those that wait leave the processors to those that do not. Any long case still
+// begins early enough to end with the others.
+func schedule(cases []*scenario.Case, parallel int, preferences []Preference) []int {
 	order := LongestFirst(cases)
-	if len(cases) <= fewCases {
+	if len(cases) <= FewCases {
 		return order
 	}
-	places := make([]float64, len(cases))
+	first := likeliest(cases, preferences)
+	places, latest := make([]float64, len(cases)), make([]float64, len(cases))
 	for rank, i := range order {
 		overtaken := float64(parallel) * float64(length(cases[i])) / float64(turnover) // by the cases that begin while it runs
-		_, share := math.Modf(float64(rank) * math.Phi)                                // any run of ranks is spread evenly over [0, 1)
-		places[i] = share * max(0, float64(len(cases))-overtaken)
+		latest[i] = max(0, float64(len(cases))-overtaken)
+		earliest := min(float64(len(first)), latest[i])
+		_, share := math.Modf(float64(rank) * math.Phi) // any run of ranks is spread evenly over [0, 1)
+		places[i] = earliest + share*(latest[i]-earliest)
+	}
+	for rank, i := range first {
+		places[i] = min(float64(rank), latest[i])
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(places[a], places[b]) })
 	return order

@@ -17,7 +17,8 @@ type pressure struct {
 	late     atomic.Int64 // the recent worst lateness of a timer, in nanoseconds
 	runnable atomic.Int64 // the moving average of runnable tasks, times 1000
 	running  atomic.Int64 // cases in progress
-	turn     sync.Mutex   // is held by the case that begins next
+	holds    atomic.Int64 // calls of hold that are not released
+	turn     Gate         // is held by the case that begins next
 	starts   Gate
 }
 
@@ -64,12 +65,39 @@ func (p *pressure) high() bool {
 	return time.Duration(p.late.Load()) > tolerable || p.runnable.Load() > int64(1000*crowd*runtime.NumCPU()) || p.starts.full()
 }
 
+// hasRoom reports whether one more case may begin. A few may run however busy the machine is.
+func (p *pressure) hasRoom() bool {
+	if p.holds.Load() > 0 {
+		return false
+	}
+	return !p.high() || p.running.Load() < int64(2*resources.CPUs())
+}
+
+// hold keeps further cases from beginning, until release is called for the first time.
+func (p *pressure) hold() (release func()) {
+	p.holds.Add(1)
+	return sync.OnceFunc(func() { p.holds.Add(-1) })
+}
+
+// awaitCalm waits until no case is running or the machine has an idle processor, or for the end of ctx.
+func (p *pressure) awaitCalm(ctx context.Context) {
+	for ctx.Err() == nil && p.running.Load() > 0 && !p.isCalm() {
+		sleep(ctx, pressureTick)
+	}
+}
+
+// isCalm is false if the runnable tasks are not measured.
+func (p *pressure) isCalm() bool {
+	runnable := p.runnable.Load()
+	return 0 < runnable && runnable <= int64(1000*resources.CPUs()) && time.Duration(p.late.Load()) <= tolerable
+}
+
 // begin waits until one more case may begin, or for the end of ctx.
 func (p *pressure) begin(ctx context.Context) {
-	p.turn.Lock()
-	defer p.turn.Unlock()
-	least := int64(2 * resources.CPUs())
-	for ctx.Err() == nil && p.high() && p.running.Load() >= least {
+	if p.turn.Enter(ctx) == nil {
+		defer p.turn.Leave()
+	}
+	for ctx.Err() == nil && !p.hasRoom() {
 		sleep(ctx, pressureTick)
 	}
 	p.running.Add(1)

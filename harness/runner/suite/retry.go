@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/judge"
@@ -14,8 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/resources"
 )
 
-// Retry says how a suite retries the cases that did not pass: on fresh servers, when all others have ended. The judge says what the
-// retries mean.
+// Retry says how a suite retries the cases that did not pass: on fresh servers, when all others have ended. In a long suite, the
+// first few causes do not wait for that (early.go). The judge says what the retries mean.
 //
 // Retries are per cause: the cases that show one cause are retried, the quickest first, until one of them fails again. The others
 // then stand as they are, so a fault that hundreds of cases show costs one more run.
@@ -47,12 +46,16 @@ type retries struct {
 	begun  time.Time
 	budget time.Duration
 	room   capacities
-	failed atomic.Bool // a failure has reproduced
+}
+
+// newRetries begins a pass of retries. took is how long the suite has taken.
+func (s *suite) newRetries(took time.Duration, room capacities) *retries {
+	return &retries{suite: s, begun: time.Now(), budget: max(took, minRetryTime), room: room}
 }
 
 // retryAll retries the pending cases and reports the results that count. took is how long the suite has taken.
 func (s *suite) retryAll(ctx context.Context, took time.Duration, pending []int) {
-	r := &retries{suite: s, begun: time.Now(), budget: max(took, minRetryTime), room: newCapacities(s.Drivers)}
+	r := s.newRetries(took, newCapacities(s.Drivers))
 	slots := make(chan struct{}, max(1, min(s.Parallel, 8*resources.CPUs())))
 	var wg sync.WaitGroup
 	for _, group := range s.Again.byCause(pending, s.cases, s.results) {
@@ -77,10 +80,10 @@ func (r *retries) inTime() bool {
 	return time.Since(r.begun) < r.budget
 }
 
-// confirm retries the cases of one cause until one fails again. If ctx ends, a case that was only too slow gets no result: a busy
-// machine may have been the cause.
-func (r *retries) confirm(ctx context.Context, group []int) {
-	confirmed, flaky := false, 0
+// confirm retries the cases of one cause until one fails again, and reports whether one did. If ctx ends, a case that was only too slow
+// gets no result: a busy machine may have been the cause.
+func (r *retries) confirm(ctx context.Context, group []int) (confirmed bool) {
+	flaky := 0
 	for _, i := range group {
 		if !confirmed && ctx.Err() == nil && r.inTime() {
 			limit := r.Again.Plays
@@ -103,6 +106,14 @@ func (r *retries) confirm(ctx context.Context, group []int) {
 		}
 		r.notify(r.Events.Finished, i)
 	}
+	return confirmed
+}
+
+func (a *Retry) causeOf(c *scenario.Case, r *verdict.Result) string {
+	if a.Cause == nil {
+		return c.Name()
+	}
+	return a.Cause(c, r)
 }
 
 // byCause groups cases by what they show, the quickest first. Small groups come first: what many cases show is the least likely to
@@ -112,10 +123,7 @@ func (a *Retry) byCause(pending []int, cases []*scenario.Case, results []*verdic
 	var groups [][]int
 	of := map[string]int{}
 	for _, i := range pending {
-		key := cases[i].Name()
-		if a.Cause != nil {
-			key = a.Cause(cases[i], results[i])
-		}
+		key := a.causeOf(cases[i], results[i])
 		g, seen := of[key]
 		if !seen {
 			g = len(groups)

@@ -3,10 +3,10 @@
 package suite
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/judge"
@@ -56,6 +56,8 @@ type Config struct {
 	Drivers Drivers
 	// Parallel is how many cases run at once, at most.
 	Parallel int
+	// Prefer selects the cases that begin first, the strongest preference first. It changes no result.
+	Prefer []Preference
 	// Again says how cases that did not pass are retried. Nil disables retries.
 	Again *Retry
 	// FailFast stops the suite at the first failure that its retry confirms, or without retries at the first failure.
@@ -70,8 +72,10 @@ type suite struct {
 	cases     []*scenario.Case
 	results   []*verdict.Result // by index of the case; nil until it has one
 	admission *Admission
-	events    sync.Mutex // serializes the calls of Events
-	confirmed sync.Map   // has the keys of the causes that stand
+	events    sync.Mutex  // serializes the calls of Events
+	confirmed sync.Map    // has the keys of the causes that stand
+	failed    atomic.Bool // a retry has reproduced a failure
+	early     early
 }
 
 func (s *suite) notifyStart(i int) {
@@ -97,7 +101,8 @@ func (s *suite) notify(event func(*scenario.Case, *verdict.Result), i int) {
 func Run(ctx context.Context, cases []*scenario.Case, cfg Config) []*verdict.Result {
 	begun := time.Now()
 	s := &suite{Config: cfg, cases: cases, results: make([]*verdict.Result, len(cases)), admission: NewAdmission(cfg.Drivers)}
-	for todo := evenly(cases, cfg.Parallel); len(todo) > 0; {
+	s.early.turn, s.early.confirmed = make(Gate, 1), map[string]bool{}
+	for todo := schedule(cases, cfg.Parallel, cfg.Prefer); len(todo) > 0; {
 		s.retryAll(ctx, time.Since(begun), s.runOnce(ctx, todo))
 		if ctx.Err() != nil || !cfg.FailFast || slices.ContainsFunc(s.results, s.fails) {
 			break
@@ -134,7 +139,7 @@ func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 				return
 			}
 			if doubted[i] = s.ReferenceKind != refkind.OtherBuild && s.Again.applies(res); !doubted[i] {
-				res = s.decide(ctx, s.cases[i], res, cmp.Or(s.Again, new(Retry)).Plays)
+				res = s.decideFirst(ctx, i, res)
 			}
 			leave()
 			if s.ReferenceKind == refkind.OtherBuild && ctx.Err() != nil && !s.fails(res) || resources.Short(ctx) != nil {
@@ -142,6 +147,7 @@ func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 			}
 			if s.results[i] = res; doubted[i] {
 				s.notify(s.Events.Doubted, i)
+				doubted[i] = !s.retryEarly(ctx, i)
 			} else {
 				s.notify(s.Events.Finished, i)
 			}
