@@ -6,6 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/runner/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
@@ -33,10 +34,17 @@ func (l *resultLog) finished(res *verdict.Result) {
 		l.held = append(l.held, res)
 		return
 	}
-	l.add(res)
+	if entry := l.add(res); entry.Verdict == verdict.Fail && l.run.isLong() {
+		report.Failed(l.out, l.run.dir.Alone(entry))
+	}
 }
 
-func (l *resultLog) add(res *verdict.Result) {
+// isLong reports whether the run goes on for a while after a typical case. Otherwise its end shows a failure soon enough.
+func (r *opened) isLong() bool {
+	return len(r.Cases) > suite.FewCases || r.episodes.Swarm.Searches() || r.episodes.Bus.Searches()
+}
+
+func (l *resultLog) add(res *verdict.Result) evidence.CaseEntry {
 	l.run.suite.MarkPrivate(res)
 	entry, err := l.run.dir.Add(res)
 	if err != nil && l.err == nil {
@@ -51,6 +59,7 @@ func (l *resultLog) add(res *verdict.Result) {
 	if res.Verdict == verdict.Pass {
 		res.Sides = nil // nothing shows the traffic and logs of a case that passed, and they would fill the heap
 	}
+	return entry
 }
 
 // finish adds the results that were held back from a public log, and then others, which belong to no case, such as a fuzzer's findings. It returns

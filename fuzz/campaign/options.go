@@ -52,7 +52,7 @@ type Options struct {
 	Resume string
 	// Start is the marked directory that [Begin] has returned for Dir and Resume. It may be nil.
 	Start *Start
-	// Triage configures how findings are confirmed. The campaign sets its Dir and OnFinding.
+	// Triage configures how findings are confirmed. The campaign sets its Dir and its callbacks.
 	Triage triage.Options
 	// Target identifies the target. It defaults to the identity of Triage.Target, which is nil for an engine that starts no server.
 	Target oracle.Identity
@@ -68,6 +68,7 @@ type Options struct {
 	Out      io.Writer
 	JSON     bool
 	Terminal bool
+	Early    Early
 	// Brief leaves the details out of the text, and writes progress to a log only twice a minute.
 	Brief bool
 	// NoSummary keeps the summary out of Out, for a caller that combines it with others.

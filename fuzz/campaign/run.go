@@ -21,7 +21,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -148,7 +147,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 		opts.Now = time.Now
 	}
 	opts.Dir = cmp.Or(opts.Dir, DefaultDir)
-	opts.Workers = cmp.Or(opts.Workers, 2)
+	opts.Workers, opts.Early = cmp.Or(opts.Workers, 2), opts.withPrinter()
 	if opts.Duration == 0 && opts.Execs == 0 {
 		opts.Duration = DefaultDuration
 	}
@@ -193,7 +192,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	}
 	r.progress = newProgress(opts)
 	t := opts.Triage
-	t.Dir, t.OnFinding = filepath.Join(r.dir, "findings"), r.found
+	t.Dir, t.OnReduction, t.OnFinding = filepath.Join(r.dir, "findings"), r.showReduction, r.found
 	earlier, err := corpus.ReadInherited(filepath.Join(r.dir, "corpus")) // from before a resume
 	if err != nil {
 		return nil, errors.Join(err, r.log.Close())
@@ -271,8 +270,9 @@ func (r *runner) found(g triage.Finding, res *verdict.Result) {
 	if err := errors.Join(err, werr); err != nil {
 		r.fail(fmt.Errorf("campaign: log.jsonl: %w", err))
 	}
-	if !evidence.HidesShipped(false) || g.Kind == causekey.Divergence && !g.ReferenceFailed { // the reference may yet show a failure too
+	if r.opts.Early.mayName(g.Kind, g.ReferenceFailed) {
 		r.progress.found(&g)
+		r.showFailure(g, line)
 	}
 	if own.Verdict != verdict.Fail {
 		return

@@ -70,6 +70,7 @@ func RunInTurns(ctx context.Context, engines []string, turn TakeTurn, opts Optio
 		return nil, err
 	}
 	out := newProgress(opts)
+	opts.Early = opts.withPrinter() // one printer limits the failures of all engines
 	failed := takeTurns(ctx, all, opts, func(ctx context.Context, c *participant, d time.Duration) (*Summary, error) {
 		own := opts
 		own.Turn, own.Duration, own.Dir, own.Resume = c.turn, d, filepath.Join(dir, enginesDir, c.name), ""

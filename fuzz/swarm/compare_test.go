@@ -156,14 +156,18 @@ func TestBuildsThatAreFarApart(t *testing.T) {
 // runSeries returns the summary of some drawn episodes, and the first that is left.
 func runSeries(ctx context.Context, t *testing.T, e *Engine, first, n uint64, atOnce int) (*campaign.Summary, uint64) {
 	t.Helper()
-	opts := campaign.Options{Seed: first, Execs: n, Dir: t.TempDir(), Concurrency: atOnce, Workers: atOnce, Target: oracle.Identity{How: oracle.Bundled}}
+	opts := campaign.Options{Execs: n, Dir: t.TempDir(), Concurrency: atOnce, Workers: atOnce, Target: oracle.Identity{How: oracle.Bundled}}
 	opts.Triage.ReferenceKind, opts.Triage.Bugs, opts.Triage.Baseline = refkind.OtherBuild, e.env.Bugs, e.env.Baseline
-	series := e.Series(ctx, 7, first)
+	series := e.Series(ctx, 7, func(position uint64) uint64 { return first + position })
 	sum, err := campaign.Run(ctx, series, opts)
 	if sum == nil {
 		t.Fatal(err)
 	}
-	return sum, series.Next()
+	var position uint64
+	for series.HasVerdict(position) {
+		position++
+	}
+	return sum, first + position
 }
 
 func TestGateFollowsFromItsSeed(t *testing.T) {

@@ -2,6 +2,7 @@ package swarm
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,14 +12,16 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 )
 
-// Series is the engine of a gate. Its campaign's seeds are the numbers of the episodes.
+// Series is the engine of a gate. Its campaign's seeds count from zero, and are positions in the episodes that the run has to do.
 //
 // Invariant: an episode follows from the gate's seed and its own number, and mismatches reach triage in that order.
 type Series struct {
 	*Engine
 	// gate ends when the gate is stopped. Triage then cuts its work short, and the affected episodes do not count as finished.
-	gate        context.Context
-	seed, first uint64
+	gate context.Context
+	seed uint64
+	// numberAt returns the number of the episode at a position.
+	numberAt func(position uint64) uint64
 
 	mu       sync.Mutex
 	episodes map[uint64]*progress
@@ -32,12 +35,15 @@ type progress struct {
 	open atomic.Int32
 }
 
-// Series returns the episodes of a seed starting with episode number first.
-func (e *Engine) Series(gate context.Context, seed, first uint64) *Series {
-	s := &Series{Engine: e, gate: gate, seed: seed, first: first, episodes: map[uint64]*progress{}}
-	close(s.progressOf(first - 1).examined)
+// Series returns the episodes of a seed that numberAt names.
+func (e *Engine) Series(gate context.Context, seed uint64, numberAt func(position uint64) uint64) *Series {
+	s := &Series{Engine: e, gate: gate, seed: seed, numberAt: numberAt, episodes: map[uint64]*progress{}}
+	close(s.progressOf(beforeFirst).examined)
 	return s
 }
+
+// beforeFirst is the position before zero.
+const beforeFirst = math.MaxUint64
 
 // CountsSeeds implements [campaign.Counting].
 func (*Series) CountsSeeds() {}
@@ -52,14 +58,8 @@ func (s *Series) progressOf(n uint64) *progress {
 	return s.episodes[n]
 }
 
-// Next returns the number of the first episode that has no verdict.
-func (s *Series) Next() uint64 {
-	n := s.first
-	for s.progressOf(n).open.Load() == 0 {
-		n++
-	}
-	return n
-}
+// HasVerdict reports whether the episode at a position has run, and triage has finished with it.
+func (s *Series) HasVerdict(position uint64) bool { return s.progressOf(position).open.Load() == 0 }
 
 // seedOf returns the seed of episode n. Its remainder modulo [draw.Period] counts up with n, as [campaign.Rotating] requires.
 func (s *Series) seedOf(n uint64) uint64 {
@@ -68,8 +68,8 @@ func (s *Series) seedOf(n uint64) uint64 {
 }
 
 // Episode implements [campaign.Engine].
-func (s *Series) Episode(ctx context.Context, n uint64) (campaign.Stats, []triage.Candidate, error) {
-	earlier, own := s.progressOf(n-1), s.progressOf(n)
+func (s *Series) Episode(ctx context.Context, position uint64) (campaign.Stats, []triage.Candidate, error) {
+	n, earlier, own := s.numberAt(position), s.progressOf(position-1), s.progressOf(position)
 	passOn := sync.OnceFunc(func() {
 		<-earlier.examined
 		close(own.examined)
@@ -95,7 +95,7 @@ func (s *Series) Episode(ctx context.Context, n uint64) (campaign.Stats, []triag
 		}
 	}
 	if slices.ContainsFunc(found, func(c triage.Candidate) bool { return c.Mismatch != nil }) {
-		<-earlier.examined
+		triage.AwaitTurn(ctx, earlier.examined)
 	} else {
 		go passOn()
 	}

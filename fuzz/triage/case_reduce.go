@@ -40,6 +40,9 @@ func (j caseRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 func (j caseRules) reduceCase(ctx context.Context, p proof) proof {
 	limit, release := until(ctx, j.reducing)
 	defer release()
+	if f := caseCauseOf(p.failure); !f.cause.Kind.OfOracle() && f.ruled == "" {
+		j.announceReduction(limit, f.cause.Cause)
+	}
 	return j.reduceFailure(ctx, limit, p)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
+	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
@@ -65,6 +66,9 @@ func (j traceRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 func (j *job) reduceWithin(ctx, limit context.Context, budget time.Duration, p proof) proof {
 	limit, release := until(limit, j.reducing)
 	defer release()
+	if p.counts() && !j.likely {
+		j.announceReduction(limit, p.failure.Cause)
+	}
 	limit, cancel := context.WithTimeout(limit, budget)
 	defer cancel()
 	return j.reduceFailure(ctx, limit, p)
@@ -86,4 +90,11 @@ func (p *proof) replaces(old *proof) bool {
 		return old.trial.Ruling != judge.Confirmed || isSeparable(p.failure) && old.trial.OfOtherSide() != ""
 	}
 	return p.trial.Ruling == judge.Confirmed
+}
+
+// announceReduction calls [Options].OnReduction, unless limit has ended and leaves the reduction no time.
+func (t *Triage) announceReduction(limit context.Context, c cause.Cause) {
+	if t.opts.OnReduction != nil && limit.Err() == nil {
+		t.opts.OnReduction(c)
+	}
 }

@@ -128,6 +128,14 @@ func (s *Source) BeginEpisode() (end func()) {
 	return func() { s.queue.update(func() { s.episodes-- }) }
 }
 
+// AwaitTurn waits until turn is closed. Meanwhile the episode that ctx belongs to does not count as under way, so that another may begin.
+func AwaitTurn(ctx context.Context, turn <-chan struct{}) {
+	s := sourceIn(ctx)
+	s.queue.update(func() { s.episodes-- })
+	defer s.queue.update(func() { s.episodes++ })
+	<-turn
+}
+
 func (s *Source) await(ctx context.Context, ready func() bool) {
 	defer context.AfterFunc(ctx, func() { s.queue.update(func() {}) })()
 	s.queue.updateWhen(func() bool { return ready() || ctx.Err() != nil }, func() {})
@@ -161,10 +169,10 @@ func (s *Source) longestLine() int {
 }
 
 // maxEpisodes returns how many episodes may run at once. The limit is lower while a failure that is not filed yet is being reduced. A reduction is a
-// long chain of runs, each of which would otherwise wait behind dozens of episodes.
+// long chain of runs, each of which would otherwise wait behind dozens of episodes. With [Limits].KeepSearching, no deadline ends it.
 func (s *Source) maxEpisodes() int {
 	const slowdown = 6
-	if s.triage.failures.reductions.Load() > 0 {
+	if s.triage.failures.reductions.Load() > 0 && !s.limits.KeepSearching {
 		return max(1, s.limits.Episodes/slowdown)
 	}
 	return s.limits.Episodes

@@ -143,6 +143,8 @@ type Options struct {
 	Seal                   string   // see [Finding]
 	// Command is the subcommand in replay commands. It defaults to "replay".
 	Command string
+	// OnReduction, if set, is called when the reduction of a failure begins that has reproduced and that nothing excuses so far.
+	OnReduction func(cause.Cause)
 	// OnFinding, if set, is called with every new finding and the result of its reduced case, one call at a time.
 	OnFinding func(g Finding, res *verdict.Result)
 }

@@ -13,7 +13,12 @@ func (s *Summary) episodes() []*overview.Episodes {
 
 // beginsElsewhere reports whether two runs have begun with different episodes of a fuzzer.
 func (s *Summary) beginsElsewhere(other *Summary) bool {
-	return !slices.EqualFunc(s.episodes(), other.episodes(), func(a, b *overview.Episodes) bool { return a == nil || b == nil || a.First == b.First })
+	return !slices.EqualFunc(s.episodes(), other.episodes(), func(a, b *overview.Episodes) bool {
+		if a == nil || b == nil {
+			return true
+		}
+		return a.First == b.First && slices.Equal(a.TakenOver, b.TakenOver)
+	})
 }
 
 // shortfalls returns the sentences about the episodes that a shard has left: those that a newer run has taken on, and the others.
@@ -21,7 +26,7 @@ func (sh *shard) shortfalls(newer []*shard) (continued, open []string) {
 	for i, own := range sh.episodes() {
 		continues := func(o *shard) bool {
 			rest := o.episodes()[i]
-			return rest != nil && rest.First <= own.Next && rest.End == own.End
+			return rest != nil && rest.Continues(own)
 		}
 		switch sentence := own.Shortfall(); {
 		case sentence == "":

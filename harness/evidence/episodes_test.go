@@ -23,13 +23,14 @@ func TestMergeNeedsTheRestOfBothFuzzers(t *testing.T) {
 }
 
 func TestMergeCompletesARunThatWasInterruptedInItsSwarm(t *testing.T) {
-	stopped := &Summary{Interrupted: true, ExitCode: outcome.ExitNothing, Episodes: &overview.Episodes{Next: 4, End: 10}}
+	stopped := &Summary{Interrupted: true, ExitCode: outcome.ExitNothing, Episodes: &overview.Episodes{Next: 4, End: 10, Later: []uint64{6}}}
 	stopped.LeftOut = []string{stopped.Episodes.Shortfall()}
-	for rest, complete := range map[overview.Episodes]bool{
+	for rest, complete := range map[*overview.Episodes]bool{
 		{First: 4, Next: 10, End: 10}: true, {First: 5, Next: 10, End: 10}: false, {First: 10, Next: 20, End: 20}: false,
+		{First: 4, Next: 10, End: 10, TakenOver: []uint64{6}}: true, {First: 4, Next: 10, End: 10, TakenOver: []uint64{6, 7}}: false,
 	} {
 		var merged Summary
-		sumUp(&merged, []*shard{{Summary: &Summary{Episodes: &rest}}, {Summary: stopped}}, nil)
+		sumUp(&merged, []*shard{{Summary: &Summary{Episodes: rest}}, {Summary: stopped}}, nil)
 		if merged.Interrupted == complete || (merged.ExitCode == outcome.ExitOK) != complete || (len(merged.LeftOut) == 0) != complete {
 			t.Errorf("%+v: exit code %d, left out: %q", rest, merged.ExitCode, merged.LeftOut)
 		}

@@ -181,6 +181,16 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 	return r.add(res, entry, r.writeArtifacts)
 }
 
+// Alone returns a summary that has only one entry of the run, with its causes.
+func (r *Run) Alone(entry CaseEntry) *Summary {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.summary
+	s.Cases = []CaseEntry{entry}
+	s.Causes = MergeCauses(slices.DeleteFunc(slices.Clone(r.causes), func(c CauseEntry) bool { return c.Case != entry.Case }))
+	return &s
+}
+
 // add takes a result with its entry. write writes its files, and returns their names.
 func (r *Run) add(res *verdict.Result, entry CaseEntry, write func(*verdict.Result, *CaseEntry) []string) (CaseEntry, error) {
 	r.mu.Lock()

@@ -99,6 +99,7 @@ type terminal struct {
 	waiting  int             // the sum of pending
 	seen     map[string]bool // causes that have been printed
 	named    int             // cases that have got a line on a terminal
+	early    []finding       // failures that have been printed whole
 	drawn    bool            // a progress line is on the screen
 	stop     chan struct{}
 	finished sync.WaitGroup

@@ -63,21 +63,23 @@ func openBus(ctx, limited context.Context, p *phase, opts *campaign.Options) (_ 
 	for _, line := range engine.Notes() {
 		p.leaveOut("fuzz bus: " + line + ".")
 	}
-	return &busSeries{engine: engine, gate: limited, seed: p.Cases.Seed, first: p.First(), reference: s.Oracle, ended: map[uint64]bool{}}, nil
+	return &busSeries{engine: engine, gate: limited, seed: p.Cases.Seed, numberAt: p.numberAt, reference: s.Oracle, ended: map[uint64]bool{}}, nil
 }
 
 // busSeries adapts the engine of fuzz bus to a gate, which identifies each episode by a number instead of a seed.
 type busSeries struct {
 	engine *bus.Engine
 	// gate is a context that ends when the run is stopped, for example by --max-time.
-	gate        context.Context
-	seed, first uint64
+	gate context.Context
+	seed uint64
+	// numberAt is [Plan.numberAt].
+	numberAt func(position uint64) uint64
 	// reference is the driver on which the cases run the reference. The run's register of failures watches that driver, and so knows how the
 	// reference has failed in cases.
 	reference oracle.Driver
 
 	mu sync.Mutex
-	// ended has the episodes that have run to their end. Their findings may still be in triage.
+	// ended has the positions of the episodes that have run to their end. Their findings may still be in triage.
 	ended map[uint64]bool
 }
 
@@ -90,13 +92,13 @@ func (*busSeries) CountsSeeds() {}
 // Rest implements series, and stops nothing: the bus fuzzer has few servers, which cost little while they wait for the engine to be closed.
 func (*busSeries) Rest() {}
 
-func (s *busSeries) Episode(ctx context.Context, n uint64) (campaign.Stats, []triage.Candidate, error) {
-	return campaign.Collect(ctx, s, n, nil)
+func (s *busSeries) Episode(ctx context.Context, position uint64) (campaign.Stats, []triage.Candidate, error) {
+	return campaign.Collect(ctx, s, position, nil)
 }
 
-// Begin starts the episode whose number is ep.Seed, and returns a function that waits for its end. It implements [campaign.Overlapping].
+// Begin starts the episode whose position is ep.Seed, and returns a function that waits for its end. It implements [campaign.Overlapping].
 func (s *busSeries) Begin(ctx context.Context, ep campaign.Episode) func() (campaign.Stats, error) {
-	n := ep.Seed
+	position, n := ep.Seed, s.numberAt(ep.Seed)
 	ep.CampaignSeed, ep.Index, ep.Seed = s.seed, n, campaign.EpisodeSeed(s.seed, n)
 	wait := s.engine.Begin(ctx, ep)
 	return func() (campaign.Stats, error) {
@@ -104,7 +106,7 @@ func (s *busSeries) Begin(ctx context.Context, ep campaign.Episode) func() (camp
 		if err == nil && s.gate.Err() == nil {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			s.ended[n] = true
+			s.ended[position] = true
 		}
 		return stats, err
 	}
@@ -122,15 +124,9 @@ func (s *busSeries) review(findings []*triage.Finding) {
 	for _, g := range findings {
 		g.ReferenceFailed = g.ReferenceFailed || g.Signature != "" && register.BuildOf(s.reference).Has(g.Signature)
 		if g.OutOfTime {
-			delete(s.ended, s.first+uint64(max(0, g.Episode)))
+			delete(s.ended, uint64(max(0, g.Episode)))
 		}
 	}
 }
 
-func (s *busSeries) Next() uint64 {
-	n := s.first
-	for s.ended[n] {
-		n++
-	}
-	return n
-}
+func (s *busSeries) HasVerdict(position uint64) bool { return s.ended[position] }

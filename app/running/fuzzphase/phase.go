@@ -146,8 +146,8 @@ type phase struct {
 func begin(ctx context.Context, plan Plan, o Options) *phase {
 	p := &phase{Plan: plan, Options: o, began: time.Now()}
 	if p.episodes = plan.Planned(); p.episodes != nil {
-		for n := p.First(); n < p.end(); n++ {
-			p.Cases.Entries.Open(p.entryOf(n))
+		for i := range p.Share() {
+			p.Cases.Entries.Open(p.entryOf(p.numberAt(i)))
 		}
 	}
 	if p.Searches() && !p.followsCases() {
@@ -160,18 +160,27 @@ func (p *phase) entryOf(episode uint64) register.Entry {
 	return register.Entry{Kind: register.KindEpisode, Input: p.name, Detail: strconv.FormatUint(episode, 10)}
 }
 
-// closeEpisodes tells the run's register that the episodes before next, whose trials are over, have an outcome. That outcome is always "equal",
-// because a finding is reported as a separate result.
-func (p *phase) closeEpisodes(next uint64) {
-	for ; p.episodes != nil && p.episodes.Next < next; p.episodes.Next++ {
-		judge.CloseEntry(p.Cases.Entries, p.entryOf(p.episodes.Next), outcome.Equal)
+// closeEpisodes tells the run's register which episodes have an outcome, because their trials are over. That outcome is always "equal", because a
+// finding is reported as a separate result.
+func (p *phase) closeEpisodes(engine series) {
+	if p.episodes == nil {
+		return
+	}
+	for i := range p.Share() {
+		if n := p.numberAt(i); engine.HasVerdict(i) {
+			judge.CloseEntry(p.Cases.Entries, p.entryOf(n), outcome.Equal)
+			p.episodes.Finish(n)
+		}
 	}
 }
 
 // forgoEpisodes tells the run's register that none of the planned episodes will run, and why, so that they do not count as unfinished.
 func (p *phase) forgoEpisodes(reason outcome.Outcome) {
-	for n := p.First(); p.episodes != nil && n < p.end(); n++ {
-		judge.CloseEntry(p.Cases.Entries, p.entryOf(n), reason)
+	if p.episodes == nil {
+		return
+	}
+	for i := range p.Share() {
+		judge.CloseEntry(p.Cases.Entries, p.entryOf(p.numberAt(i)), reason)
 	}
 	p.episodes = nil
 }

@@ -20,7 +20,7 @@ import (
 // oneEpisode is a series whose only episode calls a function.
 type oneEpisode struct {
 	run   func(context.Context)
-	ended atomic.Uint64
+	ended atomic.Bool
 }
 
 func (*oneEpisode) Name() string                 { return "test" }
@@ -28,11 +28,11 @@ func (*oneEpisode) Close() error                 { return nil }
 func (*oneEpisode) CountsSeeds()                 {}
 func (*oneEpisode) Rest()                        {}
 func (*oneEpisode) Progress() (ran, pending int) { return 0, 0 }
-func (s *oneEpisode) Next() uint64               { return s.ended.Load() }
+func (s *oneEpisode) HasVerdict(uint64) bool     { return s.ended.Load() }
 
 func (s *oneEpisode) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
 	s.run(ctx)
-	s.ended.Store(1)
+	s.ended.Store(true)
 	return campaign.Stats{Commands: 1}, nil, nil
 }
 

@@ -1,6 +1,6 @@
 // Package fuzzphase runs the episodes of fuzz swarm and of fuzz bus in a gate, during its cases or after them.
 //
-// Invariant: the episodes are numbered, and each shard has a range of them. A run that is stopped says where, so that the next one can go on.
+// Invariant: the episodes are numbered, and each shard has a range of them. A run that is stopped says which it has finished, so that the next one does the others.
 //
 // Limit: with a limit of fewer than 16,384 open files, the bus waits for the swarm and its trials.
 package fuzzphase
@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -43,10 +44,10 @@ func DefaultPlans() Plans {
 func (p *Plans) Resume(earlier *evidence.Summary) {
 	p.Swarm.isRest, p.Bus.isRest = true, true
 	if earlier.Episodes != nil {
-		p.Swarm.resume = earlier.Episodes.Next
+		p.Swarm.resume, p.Swarm.finished = earlier.Episodes.Next, earlier.Episodes.Later
 	}
 	if earlier.BusEpisodes != nil {
-		p.Bus.resume = earlier.BusEpisodes.Next
+		p.Bus.resume, p.Bus.finished = earlier.BusEpisodes.Next, earlier.BusEpisodes.Later
 	}
 }
 
@@ -64,9 +65,11 @@ type Plan struct {
 	Shard    campaign.Shard
 	// AllCases is set if the run, with its other shards, has all cases.
 	AllCases bool
-	// isRest is set if the run continues an earlier run. resume is then the first episode that the earlier run did not finish.
-	isRest bool
-	resume uint64
+	// isRest is set if the run continues an earlier run. resume is then the first episode that the earlier run did not finish, and finished has
+	// the later ones that it did.
+	isRest   bool
+	resume   uint64
+	finished []uint64
 }
 
 // Name returns the fuzzer's name, such as "swarm": the word after "slotdiff fuzz".
@@ -84,8 +87,24 @@ func (p Plan) end() uint64 { return p.startOf(p.Shard.Index + 1) }
 // First returns the number of the run's first episode.
 func (p Plan) First() uint64 { return min(max(p.startOf(p.Shard.Index), p.resume), p.end()) }
 
+// numberAt returns the number of the episode that this run does at a position, which counts from zero.
+func (p Plan) numberAt(position uint64) uint64 {
+	n := p.First() + position
+	for _, skipped := range p.finished {
+		if p.First() <= skipped && skipped <= n {
+			n++
+		}
+	}
+	return n
+}
+
+// takenOver returns the episodes in the run's range that an earlier run has finished.
+func (p Plan) takenOver() []uint64 {
+	return slices.DeleteFunc(slices.Clone(p.finished), func(n uint64) bool { return n < p.First() || n >= p.end() })
+}
+
 // Share returns the number of episodes that this run has to do.
-func (p Plan) Share() uint64 { return p.end() - p.First() }
+func (p Plan) Share() uint64 { return p.end() - p.First() - uint64(len(p.takenOver())) }
 
 // Searches reports whether this run has any episodes to do, by number or by duration.
 func (p Plan) Searches() bool { return p.Share() > 0 || p.Duration > 0 }
@@ -97,7 +116,10 @@ func (p Plan) Planned() *overview.Episodes {
 	if !finishedEarlier && (!p.Searches() || p.Duration > 0) {
 		return nil
 	}
-	episodes := &overview.Episodes{First: p.First(), Next: p.First(), End: p.end()}
+	episodes := &overview.Episodes{First: p.First(), Next: p.First(), End: p.end(), TakenOver: p.takenOver()}
+	for _, n := range episodes.TakenOver {
+		episodes.Finish(n)
+	}
 	if p.results != overview.SwarmResults {
 		episodes.Fuzzer = p.name
 	}
@@ -118,6 +140,9 @@ func (p Plan) prefix() string {
 	}
 	if p.First() > p.startOf(p.Shard.Index) {
 		prefix += fmt.Sprintf("from%d/", p.First())
+	}
+	if n := len(p.takenOver()); n > 0 {
+		prefix += fmt.Sprintf("without%d/", n)
 	}
 	return prefix
 }

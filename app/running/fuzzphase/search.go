@@ -29,7 +29,8 @@ import (
 // overhead is the part of --max-time that is reserved for a campaign's set-up and its last confirmations.
 const overhead = 20 * time.Second
 
-// series is a fuzzer's engine as a gate uses it. Its methods take the number of an episode where other engines take a seed.
+// series is a fuzzer's engine as a gate uses it. Where other engines take a seed, it takes a position in the run's episodes; see
+// [Plan.numberAt].
 type series interface {
 	campaign.Engine
 	campaign.Counting
@@ -38,19 +39,19 @@ type series interface {
 	Progress() (ran, pending int)
 	// Rest stops the servers that are idle after the last episode.
 	Rest()
-	// Next returns the number of the first episode that has no verdict.
-	Next() uint64
+	// HasVerdict reports whether an episode has run, and the trials of its findings are over.
+	HasVerdict(position uint64) bool
 }
 
-// reviewer is implemented by a series that must see the findings before Next is called. review may amend the findings.
+// reviewer is implemented by a series that must see the findings before HasVerdict is called. review may amend the findings.
 type reviewer interface{ review([]*triage.Finding) }
 
 // search runs the fuzzer's campaign, and stores what it finds in p.result. It calls rejoin after the last trial, and writes the summary only when
 // rejoin has returned.
 func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 	began, opts, limited := time.Now(), p.Campaign, ctx
-	opts.Seed, opts.Execs, opts.Duration, opts.Patient, opts.Out = p.First(), p.Share(), p.Duration, true, io.Discard
-	opts.KeepSearching = !p.followsCases()
+	opts.Seed, opts.Execs, opts.Duration, opts.Patient, opts.Out = 0, p.Share(), p.Duration, true, io.Discard
+	opts.KeepSearching, opts.Early = !p.followsCases(), campaign.Early{Printer: p.Out, Public: p.Public, Temporary: true}
 	if p.Cases.MaxTime > 0 {
 		end := p.began.Add(p.Cases.MaxTime)
 		left := time.Until(end) - overhead
@@ -97,12 +98,11 @@ func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 	if r, ok := engine.(reviewer); ok {
 		r.review(sum.Findings)
 	}
-	next := engine.Next()
-	p.closeEpisodes(next)
+	p.closeEpisodes(engine)
 	p.openTrials(sum.Findings)
 	if ctx.Err() != nil {
 		sum.Findings = slices.DeleteFunc(sum.Findings, func(g *triage.Finding) bool { return g.OutOfTime }) // --rest-of repeats their episodes
-		err = errors.Join(err, fmt.Errorf("interrupted after %s", plural.Of(next-p.First(), "episode")))
+		err = errors.Join(err, fmt.Errorf("interrupted after %s", plural.Of(sum.Totals.Episodes, "episode")))
 	} else if p.episodes.Shortfall() == "" {
 		episodes := plural.Of(sum.Totals.Episodes, "episode")
 		p.Out.Note(fmt.Sprintf("fuzz %s ran %s%s and their trials in %v", p.name, episodes, withPackets(sum), took.Round(time.Second)))

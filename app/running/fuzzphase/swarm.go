@@ -73,5 +73,5 @@ func openSwarm(ctx, limited context.Context, p *phase, opts *campaign.Options) (
 	}
 	opts.Triage.Bugs = env.Bugs
 	engine.Adjust(opts)
-	return engine.Series(limited, p.Cases.Seed, p.First()), nil
+	return engine.Series(limited, p.Cases.Seed, p.numberAt), nil
 }
