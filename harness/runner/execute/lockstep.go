@@ -187,6 +187,7 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	var seen *sightings
 	if l.cfg.Reference == refkind.OtherBuild {
 		seen = &sightings{last: map[*side][]string{}}
+		seen.usual, seen.isRecorded = l.redisTimes[st.Step.Line]
 	}
 	order := l.sides
 	if l.cfg.TargetFirst && len(order) == 2 {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/answer/diff"
 	"github.com/slotdiff/slotdiff/harness/answer/mask"
@@ -11,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/harness/witness/panel"
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -21,6 +23,17 @@ import (
 type sightings struct {
 	mu   sync.Mutex
 	last map[*side][]string
+	// isRecorded is set if the time that Redis needs for the wait is known, and usual is that time.
+	isRecorded bool
+	usual      time.Duration
+}
+
+// steadyFor returns how long an answer must stay the same before a wait may end with it.
+func (v *sightings) steadyFor() time.Duration {
+	if v == nil {
+		return minWait
+	}
+	return minWait + v.usual
 }
 
 // change notes that a side's answer in a wait has changed. The words in which the old answer differed from the expected block (its gap) are then
@@ -36,9 +49,11 @@ func (v *sightings) change(c *call, from, to []string) {
 }
 
 // settled reports whether a wait of two builds ends without reaching the expected block. Both sides must show the same answer, and that answer must
-// have been steady for minWait (isSteady). Usually the wait's time must also be over. The wait ends earlier if the same gap (the words in which the
-// answer differs from the block) has ended several waits and has never closed. It also does if the builds have already missed something that the case
-// relies on, so that its later waits are about a state that they are not in.
+// have been steady for a while (isSteady). Usually the wait's time must also be over, because a slow build may yet change its answer. The wait ends
+// earlier if:
+//   - the answer is the block with further fields, so that nothing is left to wait for
+//   - the same gap (the words in which the answer differs from the block) has ended several waits and has never closed
+//   - the builds have already missed something that the case relies on, so that its later waits are about a state that they are not in
 func (v *sightings) settled(c *call, seen []string, isSteady, over bool) bool {
 	if v == nil {
 		return false
@@ -50,6 +65,9 @@ func (v *sightings) settled(c *call, seen []string, isSteady, over bool) bool {
 			return false
 		}
 	}
+	if isSteady && v.isRecorded && addsOnlyFields(seen, c.Step.Expect) {
+		return true
+	}
 	isProof := over && !c.side.limit.provesNothing
 	isVain := c.side.adrift || c.noteGap(seen, 0) >= enoughTimeouts
 	if !isProof && !isVain || !isSteady {
@@ -60,6 +78,29 @@ func (v *sightings) settled(c *call, seen []string, isSteady, over bool) bool {
 		c.noteGap(seen, 1)
 	}
 	return true
+}
+
+// aggregateHead matches the first line of an array or a map, which has its length.
+var aggregateHead = lazyre.New(`^ *[*%]\d+$`)
+
+// addsOnlyFields reports whether an answer is the aggregate that a block expects, with further fields in its elements. A further element, or a line
+// that names a member of the cluster, may yet go away, and is no such field.
+func addsOnlyFields(seen, want []string) bool {
+	if len(want) == 0 || len(seen) <= len(want) {
+		return false
+	}
+	if !aggregateHead.MatchString(want[0]) || seen[0] != want[0] {
+		return false
+	}
+	want = slices.DeleteFunc(slices.Clone(want), aggregateHead.MatchString)
+	for _, line := range seen {
+		if len(want) > 0 && line == want[0] {
+			want = want[1:]
+		} else if strings.Contains(line, "$") {
+			return false
+		}
+	}
+	return len(want) == 0
 }
 
 // gapCloses is added to the count of a gap (see [call.noteGap]) once an answer with that gap has changed, which shows that waiting can help. It

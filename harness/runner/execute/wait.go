@@ -81,7 +81,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 	}
 	var last []string
 	begun := clock.Start()
-	since, steady := begun, deadline(ctx, minWait)
+	since, steady := begun, deadline(ctx, c.side.sightings.steadyFor())
 	for interval := pollMin; ; interval = min(2*interval, max(most, pollMin)) {
 		over := end.Passed()
 		if over {
@@ -102,7 +102,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		seen := c.side.canonical(out).Lines
 		if !slices.Equal(seen, last) {
 			c.side.sightings.change(c, last, seen)
-			last, since, steady = seen, clock.Start(), deadline(ctx, minWait)
+			last, since, steady = seen, clock.Start(), deadline(ctx, c.side.sightings.steadyFor())
 		}
 		met, more := goal.met(ctx, seen)
 		if met {
