@@ -44,7 +44,7 @@ type episode struct {
 	// refusing has the directives under which nodes may now refuse all writes, and listening the clients that may refuse most commands.
 	refusing  []string
 	listening map[client]bool
-	// spins is set if I/O threads are always awake. They occupy a CPU while the episode waits, so it has no slow events.
+	// spins is set if I/O threads are always awake. They occupy a CPU for as long as the episode lasts, so it has one act and no slow events.
 	spins bool
 	// setsTimers is set if the episode favors the commands that set expiry times, and then waits for the keys to expire.
 	setsTimers bool
@@ -101,7 +101,11 @@ func (m *Menu) Trace(seed uint64) (*trace.Trace, *reach.Plan) {
 	if e.isUsed {
 		e.loadUsedState()
 	}
-	for range pick(e, actCounts...) {
+	acts := pick(e, actCounts...)
+	if e.spins {
+		acts = 1
+	}
+	for range acts {
 		e.act(pick(e, batchCounts...))
 	}
 	if e.reshapes || !e.keepsWrites && e.Chance(disruptChance) {
