@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/campaign/bugs"
@@ -58,7 +57,7 @@ func inProcess(ctx context.Context, o gate.Options) (*setup, error) {
 // onServers returns the setup for open sides, without seed cases. parallel is the user's flag, and may be zero.
 func onServers(suite *gate.Suite, parallel int) (_ *setup, err error) {
 	s := &setup{Env: EnvOf(suite), Target: gate.WithDigest(suite.Target.Identity()), Baseline: suite.Baseline}
-	if s.isLimited() && parallel > 1 {
+	if isLimited(s.Env) && parallel > 1 {
 		return nil, errors.New("--parallel does not work with an addr: server, because slotdiff cannot start more of it")
 	}
 	fit := max(1, resources.Files()/(2*resources.SideFiles(2))) // counts the smallest episodes; larger ones wait for free file descriptors
@@ -99,15 +98,15 @@ func (s *setup) complete(ctx context.Context, opts *campaign.Options) {
 	if env.Oracle != nil {
 		t.Memory.Build, t.Memory.Inherited = gate.BuildOf(env.Oracle.Identity()), s.inherited
 	}
-	if s.isLimited() {
+	if isLimited(s.Env) {
 		opts.Serial, t.Parallel = true, 1
 	}
 }
 
 // isLimited reports whether slotdiff cannot start further servers of a side.
-func (s *setup) isLimited() bool {
-	_, reference := s.Env.Oracle.(oracle.Limited)
-	_, target := s.Env.Target.(oracle.Limited)
+func isLimited(env campaign.Env) bool {
+	_, reference := env.Oracle.(oracle.Limited)
+	_, target := env.Target.(oracle.Limited)
 	return reference || target
 }
 
@@ -155,11 +154,4 @@ func builtInSeeds(reference oracle.Driver) ([]*scenario.Case, error) {
 func CaseTarget(suite *gate.Suite) *bugs.Target {
 	env := EnvOf(suite)
 	return bugs.TargetForCases(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed()})
-}
-
-// Reduce shrinks a case for as long as it fails in the same way on open sides, or until the budget is spent.
-func Reduce(ctx context.Context, suite *gate.Suite, c *scenario.Case, seed uint64, budget time.Duration) (*triage.Finding, *scenario.Case, error) {
-	env := EnvOf(suite)
-	t := triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), ReferenceKind: env.ReferenceKind, ReduceBudget: budget})
-	return t.Reduce(ctx, triage.Candidate{Case: c, Seed: seed})
 }

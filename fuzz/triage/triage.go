@@ -127,6 +127,8 @@ type Options struct {
 	ReduceBudget time.Duration
 	// Parallel is how many cases a reduction runs at once. Zero means [reduce.DefaultParallel].
 	Parallel int
+	// ReduceAhead is [reduce.Options].Ahead. A campaign leaves it zero, because it has other work for the processors.
+	ReduceAhead int
 	// Times is how often a case is run to confirm it. Zero means DefaultTimes.
 	Times int
 	// Quirks identifies findings that are known bugs of the reference. It may be nil.
@@ -218,7 +220,7 @@ func (t *Triage) LimitReductions(budget time.Duration) {
 func (t *Triage) reduceOptions() reduce.Options {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return reduce.Options{Budget: cmp.Or(t.budget, reduce.DefaultBudget), Parallel: t.opts.Parallel}
+	return reduce.Options{Budget: cmp.Or(t.budget, reduce.DefaultBudget), Parallel: t.opts.Parallel, Ahead: t.opts.ReduceAhead}
 }
 
 // Runs returns how many cases have been run so far.

@@ -2,6 +2,8 @@
 // gossip entries and extensions (ddmin of Zeller and Hildebrandt), shortens slot ranges, numbers, values and bytes, and gives keys short
 // names. The caller decides whether a case still fails. Reductions of other inputs share the loop, which only yields indexes ([Spans]).
 //
+// search.go chooses the candidates, try.go decides which of them run now, and runs.go runs them.
+//
 // Invariant: the result is the original case, or a valid variant for which [Shows] has returned true.
 package reduce
 
@@ -31,11 +33,14 @@ type Options struct {
 	Budget time.Duration
 	// Parallel is how many cases are tried at once. Zero means DefaultParallel.
 	Parallel int
+	// Ahead is how many more cases may run, on a guess of what is tried next. That trades processor time for less waiting, and does not change the
+	// result. A run whose guess turns out wrong is canceled.
+	Ahead int
 }
 
 // Report says what a reduction did.
 type Report struct {
-	Tries                   int // cases that were run
+	Tries                   int // cases that were started
 	StepsBefore, StepsAfter int
 	BytesBefore, BytesAfter int // of the case's text
 	Took                    time.Duration
@@ -53,25 +58,24 @@ func (r Report) String() string {
 }
 
 // Case returns the smallest variant of c that satisfies shows, which c itself must. c is not changed. For a flaky failure the result may
-// not be minimal, because one passing run makes a part count as necessary.
+// not be minimal, because one passing run makes a part count as necessary. Every call of shows has ended when Case returns.
 func Case(ctx context.Context, c *scenario.Case, opts Options, shows Shows) (*scenario.Case, Report) {
 	opts.Budget = cmp.Or(opts.Budget, DefaultBudget)
 	opts.Parallel = cmp.Or(opts.Parallel, DefaultParallel)
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, opts.Budget)
 	defer cancel()
-	best, err := verb.Validate(c)
+	original, err := verb.Validate(c)
 	if err != nil {
-		best = c.Clone()
+		original = c.Clone()
 	}
-	r := &reducer{ctx: ctx, best: best, parallel: opts.Parallel, shows: shows, tried: map[string]bool{}}
-	rep := Report{StepsBefore: len(best.StepList()), BytesBefore: len(scenario.Format(best))}
-	for _, pass := range []func(){r.actors, r.steps, r.lines, r.words, r.slots, r.values, r.steps, r.rename} {
-		if ctx.Err() == nil {
-			pass()
-		}
+	t := &trials{ctx: ctx, original: original, opts: opts, runs: newRuns(shows, opts.Parallel+opts.Ahead), tried: map[string]bool{}}
+	best := search(ctx, original, opts.Parallel, t.try)
+	outOfTime := ctx.Err() != nil
+	t.runs.stop()
+	return best, Report{
+		Tries: t.runs.started, Took: time.Since(start), OutOfTime: outOfTime,
+		StepsBefore: len(original.StepList()), BytesBefore: len(scenario.Format(original)),
+		StepsAfter: len(best.StepList()), BytesAfter: len(scenario.Format(best)),
 	}
-	rep.Tries, rep.Took, rep.OutOfTime = r.tries, time.Since(start), ctx.Err() != nil
-	rep.StepsAfter, rep.BytesAfter = len(r.best.StepList()), len(scenario.Format(r.best))
-	return r.best, rep
 }

@@ -2,96 +2,94 @@ package reduce
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
-	"github.com/slotdiff/slotdiff/internal/parallel"
 )
 
-type reducer struct {
+// trials answers the batches of a search. While it waits for one, it can run the candidates that will probably come next.
+//
+// Invariant: the search gets only the outcomes of complete runs, and only when it asks for them. So its result does not depend on what is run ahead.
+type trials struct {
 	ctx      context.Context
-	best     *scenario.Case
-	parallel int
-	shows    Shows
-	tried    map[string]bool // the texts of the cases that were run
-	tries    int
+	original *scenario.Case
+	opts     Options
+	runs     *runs
+	tried    map[string]bool // the texts of the variants that the search has asked for
+	history  [][]hit         // the answer to each batch so far
 }
 
-// try runs candidates in parallel and returns the indexes of those that fail. It skips those that are nil, invalid or already tried.
-func (r *reducer) try(candidates []*scenario.Case) []int {
-	var fresh []int
-	for i, c := range candidates {
-		if c == nil || r.ctx.Err() != nil {
-			continue
-		}
-		parsed, err := verb.Validate(c)
+// variant is a candidate that has been built and is valid.
+type variant struct {
+	index  int // in its batch
+	c      *scenario.Case
+	text   string
+	likely bool
+}
+
+// untried builds the candidates, and adds them to tried. It leaves out those that are invalid or already there.
+func untried(candidates []candidate, tried map[string]bool) (batch []variant) {
+	for i, given := range candidates {
+		c, err := verb.Validate(given.build())
 		if err != nil {
 			continue
 		}
-		text := string(scenario.Format(parsed))
-		if r.tried[text] {
-			continue
+		if text := string(scenario.Format(c)); !tried[text] {
+			tried[text] = true
+			batch = append(batch, variant{index: i, c: c, text: text, likely: given.likely})
 		}
-		r.tried[text] = true
-		r.tries++
-		candidates[i], fresh = parsed, append(fresh, i)
 	}
-	// An interrupted run proves nothing, and Repeat leaves it out.
-	return slices.Concat(parallel.Repeat(r.ctx, len(fresh), r.parallel, func(k int) []int {
-		if r.shows(r.ctx, candidates[fresh[k]]) {
-			return fresh[k : k+1]
-		}
-		return nil
-	})...)
+	return batch
 }
 
-// accept makes c the best if it shows the fault.
-func (r *reducer) accept(c *scenario.Case) bool {
-	list := []*scenario.Case{c}
-	if len(r.try(list)) == 0 {
-		return false
+// try runs a batch, and returns its hits. If the time runs out, it returns those that it has by then.
+func (t *trials) try(candidates []candidate) []hit {
+	batch := untried(candidates, t.tried)
+	for t.ctx.Err() == nil && slices.ContainsFunc(batch, t.runs.isOpen) {
+		t.runs.switchTo(t.ctx, t.foresee(batch))
+		t.runs.wait()
 	}
-	r.best = list[0]
-	return true
+	hits := hitsOf(batch, t.runs.hasShown)
+	t.history = append(t.history, hits)
+	return hits
 }
 
-// minimize finds a small subset of n parts that still fails. build returns the case with the parts that keep selects, based on the best
-// case at the time of the call. It first drops all parts, then ever smaller chunks.
-func (r *reducer) minimize(n int, build func(keep []bool) *scenario.Case) {
-	if n == 0 || r.accept(build(make([]bool, n))) {
-		return
-	}
-	left := make([]int, n)
-	for i := range left {
-		left[i] = i
-	}
-	caseOf := func(parts []int) *scenario.Case {
-		keep := make([]bool, n)
-		for _, part := range parts {
-			keep[part] = true
+// foresee returns the variants that are worth running now, the most urgent first: those of the current batch that have no outcome yet, and then those
+// that the search will ask for if every guess is right. To find them, it repeats the search, with a guess in place of each missing outcome.
+func (t *trials) foresee(current []variant) (open []variant) {
+	ctx, stop := context.WithCancel(t.ctx)
+	defer stop()
+	guess := func(v variant) bool {
+		if !t.runs.isOpen(v) {
+			return t.runs.hasShown(v)
 		}
-		return build(keep)
-	}
-	for batch := range Batches(r.ctx, r.parallel, func() int { return len(left) }) {
-		candidates := make([]*scenario.Case, len(batch))
-		for i := range batch {
-			candidates[i] = caseOf(without(left, batch, i))
+		if open = append(open, v); len(open) >= t.runs.width {
+			stop()
 		}
-		switch good := r.try(candidates); {
-		case len(good) > 1 && r.accept(caseOf(without(left, batch, good...))):
-			left = without(left, batch, good...)
-		case len(good) > 0: // a later pass retries the others
-			left, r.best = without(left, batch, good[0]), candidates[good[0]]
-		}
+		return v.likely
 	}
+	answers := append(slices.Clip(t.history), hitsOf(current, guess))
+	if t.opts.Ahead == 0 {
+		return open
+	}
+	tried := maps.Clone(t.tried)
+	search(ctx, t.original, t.opts.Parallel, func(candidates []candidate) (hits []hit) {
+		if len(answers) == 0 {
+			return hitsOf(untried(candidates, tried), guess)
+		}
+		hits, answers = answers[0], answers[1:]
+		return hits
+	})
+	return open
 }
 
-// without returns parts without some spans of a batch, which are in descending order.
-func without(parts []int, batch []Span, indexes ...int) []int {
-	out := slices.Clone(parts)
-	for _, i := range indexes {
-		out = slices.Delete(out, batch[i].Lo, batch[i].Hi)
+func hitsOf(batch []variant, shows func(variant) bool) (hits []hit) {
+	for _, v := range batch {
+		if shows(v) {
+			hits = append(hits, hit{v.index, v.c})
+		}
 	}
-	return out
+	return hits
 }

@@ -146,17 +146,17 @@ func (r *reducer) slotWord(p place) {
 		if !ok || !lit || key != "slots" {
 			return
 		}
-		var candidates []*scenario.Case
+		var candidates []candidate
 		for _, s := range smallerSets(text) {
-			out := r.best.Clone()
-			out.StepList()[p.step].Words[p.at] = scenario.Lit("slots=" + s)
-			candidates = append(candidates, out)
+			candidates = append(candidates, candidate{build: func() *scenario.Case {
+				out := r.best.Clone()
+				out.StepList()[p.step].Words[p.at] = scenario.Lit("slots=" + s)
+				return out
+			}})
 		}
-		good := r.try(candidates)
-		if len(good) == 0 {
+		if !r.accept(candidates...) {
 			return
 		}
-		r.best = candidates[good[0]]
 	}
 }
 
