@@ -38,6 +38,9 @@ func (p *Plan) SetUps(method Method) (out []SetUp) {
 			out = append(out, SetUp{Kind: "directives " + strings.Join(names, " "), Cost: whole.Cost, Until: st.Step.Line})
 			whole.Cost += len(p.c.Steps) // rank it last, because these directives could make the topology fail
 		}
+		if knowsNodeWithoutAddress(st) {
+			whole.Cost += len(p.c.Steps) // rank it last, because Valkey takes such a node for failed, and its cluster then never comes up
+		}
 		if step.Setup && (step.Role == RoleReady || step.Role == RoleAdmin && method != WithHook) {
 			traits[stepTrait(st)] = true
 		}
@@ -67,6 +70,12 @@ func ownDirectives(st *verb.Reading) (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// knowsNodeWithoutAddress reports whether a step starts a node whose nodes.conf has a node with the flag noaddr.
+func knowsNodeWithoutAddress(st *verb.Reading) bool {
+	op, ok := st.Op.(*verb.StartNode)
+	return ok && slices.ContainsFunc(op.Lines, func(line string) bool { return strings.Contains(line, "noaddr") })
 }
 
 // stepTrait describes a set-up step for [SetUp].Kind: its command, and whether it waits for a cluster that is down.
