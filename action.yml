@@ -31,12 +31,31 @@ outputs:
 runs:
   using: composite
   steps:
-    # The action's own source is built, so the revision after the @ pins slotdiff too. setup-go is not used, because it changes PATH and
-    # GOTOOLCHAIN for the rest of the job.
-    - name: Build slotdiff
+    # The action's own source is built, so the revision after the @ pins slotdiff too. A branch or a tag can move, and a local path has no
+    # revision. So the cache's key is a digest of the source, and of the revision only because --version prints it.
+    - name: Identify slotdiff
+      id: source
       shell: bash
       env:
         REVISION: ${{ github.action_ref }}
+      run: |
+        cd "$GITHUB_ACTION_PATH"
+        sum=$(command -v sha256sum || echo shasum -a 256)
+        digest=$({ echo "$REVISION" && find -L . -name .git -prune -o -type f -exec $sum {} +; } | LC_ALL=C sort | $sum)
+        platform=$(uname -sm | tr 'A-Z ' 'a-z-' | sed 's/x86_64/amd64/; s/aarch64/arm64/')
+        printf '%s\n' "revision=$REVISION" "platform=$platform" "key=slotdiff-$platform-${digest%% *}" >>"$GITHUB_OUTPUT"
+    - uses: actions/cache/restore@v6
+      id: cache
+      with:
+        key: ${{ steps.source.outputs.key }}
+        path: ${{ runner.temp }}/slotdiff-bin/slotdiff
+    # setup-go is not used, because it changes PATH and GOTOOLCHAIN for the rest of the job.
+    - name: Build slotdiff
+      if: ${{ steps.cache.outputs.cache-hit != 'true' }}
+      shell: bash
+      env:
+        REVISION: ${{ steps.source.outputs.revision }}
+        PLATFORM: ${{ steps.source.outputs.platform }}
       run: |
         own=$RUNNER_TEMP/slotdiff-bin
         mkdir -p "$own" && cd "$own"
@@ -44,15 +63,21 @@ runs:
         unset GOROOT GOOS GOARCH GOEXPERIMENT
         export GOPATH=$own/path GOMODCACHE=$own/modules GOCACHE=$own/cache GOTOOLCHAIN=auto
         export GOFLAGS="-modcacherw -buildvcs=false" GOWORK=off CGO_ENABLED=0
+        export GOAMD64=v1 GOARM64=v8.0 # the next runner may have an older processor
         # Since 1.21, Go fetches the toolchain that go.mod names.
         if ! go env GOVERSION 2>/dev/null | grep -Eq 'go1\.(2[1-9]|[3-9][0-9])'; then
           version=$(sed -n 's/^go //p' "$GITHUB_ACTION_PATH/go.mod")
-          platform=$(uname -sm | tr 'A-Z ' 'a-z-' | sed 's/x86_64/amd64/; s/aarch64/arm64/')
-          curl -fsSL --retry 3 "https://go.dev/dl/go$version.$platform.tar.gz" | tar -xz
+          curl -fsSL --retry 3 "https://go.dev/dl/go$version.$PLATFORM.tar.gz" | tar -xz
           PATH=$own/go/bin:$PATH
         fi
         go build -C "$GITHUB_ACTION_PATH" -ldflags="-X main.sourceVersion=$REVISION" -o "$own/slotdiff" ./cmd/slotdiff
         "$own/slotdiff" --version
+    # The program is saved before the cases run, so that a job whose gate fails saves it too.
+    - uses: actions/cache/save@v6
+      if: ${{ steps.cache.outputs.cache-hit != 'true' }}
+      with:
+        key: ${{ steps.source.outputs.key }}
+        path: ${{ runner.temp }}/slotdiff-bin/slotdiff
     - name: Run the cases
       id: run
       shell: bash

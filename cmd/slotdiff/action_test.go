@@ -1,12 +1,8 @@
 package main
 
 import (
-	"cmp"
-	"fmt"
-	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -15,68 +11,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
-
-// runAction runs the scripts of action.yml as GitHub does, in a job with that version of Go and with settings for its own server. It returns
-// the job summary and the evidence too.
-func runAction(t *testing.T, jobsGo string, inputs map[string]string) (code int, out, summary, dir string) {
-	t.Helper()
-	var action struct {
-		Inputs map[string]struct{ Default string }
-		Runs   struct {
-			Steps []struct {
-				Uses, Run string
-				Env       map[string]string
-			}
-		}
-	}
-	recipe(t, "../../action.yml", &action)
-	tool, err := exec.LookPath("slotdiff")
-	if err != nil {
-		t.Fatal(err)
-	}
-	temp := t.TempDir()
-	summaryFile, outputFile := setuptest.Write(t, filepath.Join(temp, "summary"), ""), setuptest.Write(t, filepath.Join(temp, "output"), "")
-	source, jobFile := t.TempDir(), setuptest.Write(t, filepath.Join(temp, "job"), "")
-	setuptest.Write(t, filepath.Join(source, "go.mod"), "module slotdiff\n\ngo 1.26.0\n")
-	w := newWorkspace(t, "RUNNER_TEMP="+temp, "GITHUB_ACTION_PATH="+source, "GITHUB_STEP_SUMMARY="+summaryFile, "GITHUB_OUTPUT="+outputFile,
-		"GITHUB_ENV="+jobFile, "GITHUB_PATH="+jobFile, "GOTOOLCHAIN=local", "GOFLAGS=-cover", "GOOS=plan9", "GOCACHE=/job", "GOMODCACHE=/job")
-	const goScript = `#!/bin/sh -e
-test "$*" != "env GOVERSION" || exec echo %s
-test %[1]s != go1.20
-test "$1 $2 $3 $4 $5 $7" = "build -C $GITHUB_ACTION_PATH -ldflags=-X main.sourceVersion=v9.9.9 -o ./cmd/slotdiff"
-test "$GOTOOLCHAIN $GOOS${GOFLAGS##-modcacherw*}${GOCACHE##"$RUNNER_TEMP"/*}${GOMODCACHE##"$RUNNER_TEMP"/*}" = "auto "
-ln -s %s "$6"
-`
-	w.write(t, ".bin/go", fmt.Sprintf(goScript, jobsGo, tool))
-	w.write(t, "download/go/bin/go", fmt.Sprintf(goScript, "go1.26.0", tool))
-	w.write(t, ".bin/curl", fmt.Sprintf(`#!/bin/sh
-case "%s $*" in "go1.20 "*" https://go.dev/dl/go1.26.0.%s-%s.tar.gz") tar -czf - -C "$HOME/download" go ;; *) exit 22 ;; esac
-`, jobsGo, runtime.GOOS, runtime.GOARCH))
-	for _, step := range action.Runs.Steps {
-		if step.Uses != "" && !strings.HasPrefix(step.Uses, "actions/upload-artifact@") {
-			t.Errorf("%s may change the rest of the job", step.Uses)
-		}
-		for variable, expression := range step.Env {
-			if expression == "${{ github.action_ref }}" {
-				w.env = append(w.env, variable+"=v9.9.9")
-				continue
-			}
-			name := strings.TrimSuffix(strings.TrimPrefix(expression, "${{ inputs."), " }}")
-			if _, declared := action.Inputs[name]; !declared {
-				t.Errorf("%s is no input", expression)
-			}
-			w.env = append(w.env, variable+"="+cmp.Or(inputs[name], action.Inputs[name].Default))
-		}
-		if step.Run != "" && code == 0 {
-			code, out = w.run(t, "bash", step.Run)
-		}
-	}
-	if left := setuptest.Read(t, jobFile); len(left) > 0 {
-		t.Errorf("the rest of the job gets %s", left)
-	}
-	dir = strings.TrimSpace(strings.TrimPrefix(string(setuptest.Read(t, outputFile)), "evidence="))
-	return code, out, string(setuptest.Read(t, summaryFile)), dir
-}
 
 func TestAction(t *testing.T) {
 	longtest.Slow(t)
@@ -95,14 +29,14 @@ func TestAction(t *testing.T) {
 		{map[string]string{}, 1, "the input reference is missing", ""},
 	} {
 		tc.inputs["target"] = server
-		code, out, summary, dir := runAction(t, "go1.27.1", tc.inputs)
-		if code != tc.code || !strings.Contains(out, tc.want) {
-			t.Errorf("%v: exit code %d, want %d and %q\n%s", tc.inputs, code, tc.code, tc.want, out)
+		got := newActionJob(tc.inputs).run(t)
+		if got.code != tc.code || !strings.Contains(got.out, tc.want) {
+			t.Errorf("%v: exit code %d, want %d and %q\n%s", tc.inputs, got.code, tc.code, tc.want, got.out)
 		} else if tc.wantArg != "" {
-			if _, err := evidence.ReadSummary(dir); err != nil || !strings.HasPrefix(summary, "## slotdiff run: ") {
-				t.Errorf("%v: evidence: %v; job summary:\n%s", tc.inputs, err, summary)
+			if _, err := evidence.ReadSummary(got.evidence); err != nil || !strings.HasPrefix(got.summary, "## slotdiff run: ") {
+				t.Errorf("%v: evidence: %v; job summary:\n%s", tc.inputs, err, got.summary)
 			}
-			if env := string(setuptest.Read(t, filepath.Join(dir, "env.json"))); !strings.Contains(env, tc.wantArg) {
+			if env := string(setuptest.Read(t, filepath.Join(got.evidence, "env.json"))); !strings.Contains(env, tc.wantArg) {
 				t.Errorf("%v: want the argument %s in\n%s", tc.inputs, tc.wantArg, env)
 			}
 		}
@@ -112,9 +46,41 @@ func TestAction(t *testing.T) {
 func TestActionDownloadsGoIfThatOfTheJobIsTooOld(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
-	inputs := map[string]string{"target": "cmd:./server.sh {conf}", "reference": "recorded", "args": "cluster/myid"}
-	if code, out, _, _ := runAction(t, "go1.20", inputs); code != outcome.ExitOK {
-		t.Errorf("exit code %d\n%s", code, out)
+	job := newActionJob(map[string]string{"target": "cmd:./server.sh {conf}", "reference": "recorded", "args": "cluster/myid"})
+	job.goVersion = "go1.20"
+	if got := job.run(t); got.code != outcome.ExitOK {
+		t.Errorf("exit code %d\n%s", got.code, got.out)
+	}
+}
+
+// A job builds slotdiff unless an earlier one has built the same source for the same platform. That the earlier gate has failed does not matter.
+func TestActionCachesTheProgram(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	cache := map[string][]byte{}
+	for _, tc := range []struct {
+		name   string
+		change func(*actionJob)
+		builds bool
+	}{
+		{"the first job", func(*actionJob) {}, true},
+		{"the same source in another folder", func(*actionJob) {}, false},
+		{"another clone", func(j *actionJob) { j.source[".git/index"] = "1" }, false},
+		{"another revision", func(j *actionJob) { j.revision = "main" }, true},
+		{"a branch that has moved", func(j *actionJob) { j.revision, j.source["cases/a.case"] = "main", "b" }, true},
+		{"a local path", func(j *actionJob) { j.revision = "" }, true},
+		{"a local path again", func(j *actionJob) { j.revision = "" }, false},
+		{"a local path with another file", func(j *actionJob) { j.revision, j.source["cases/b.case"] = "", "a" }, true},
+		{"a local path with that file renamed", func(j *actionJob) { j.revision, j.source["cases/c.case"] = "", "a" }, true},
+		{"another system", func(j *actionJob) { j.uname = "Darwin x86_64" }, true},
+		{"another processor", func(j *actionJob) { j.uname = "Linux aarch64" }, true},
+	} {
+		job := newActionJob(map[string]string{"target": "cmd:./server.sh {conf}", "reference": "recorded", "args": "no/such"})
+		job.cache = cache
+		tc.change(job)
+		if got := job.run(t); got.built != tc.builds || got.code != outcome.ExitNothing {
+			t.Errorf("%s: built is %v, and the exit code %d\n%s", tc.name, got.built, got.code, got.out)
+		}
 	}
 }
 
