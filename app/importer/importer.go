@@ -94,6 +94,10 @@ var errTooLarge = fmt.Errorf("the case would be larger than %d MiB; lower --limi
 // the memory that a long input needs.
 const maxChecked = 5000
 
+// maxProbed is the number of commands up to which a case has its invariants checked after each step. Each check lists all keys, so their time grows
+// with the square of that number.
+const maxProbed = 1000
+
 func onlyTouchesKeys(s *scenario.Step) bool {
 	if len(s.Words) == 0 || s.Input != nil {
 		return false
@@ -106,6 +110,10 @@ func onlyTouchesKeys(s *scenario.Step) bool {
 func (b *builder) finish() (*Result, error) {
 	if b.commands+b.packets == 0 {
 		return nil, b.NothingFound()
+	}
+	if b.commands > maxProbed {
+		b.checkAtEnd = true
+		b.Note("", `the case is long, so the invariants are checked only after its last step; remove "probe: end" to check them after each`)
 	}
 	res := &Result{Summary: b.summary(), Notes: b.NoteLines()}
 	c := &scenario.Case{Path: "imported case", Comments: []string{reported.Origin + b.Format + "."}, Sections: b.sections}

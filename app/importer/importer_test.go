@@ -277,6 +277,15 @@ func TestWorkIsLinear(t *testing.T) {
 	}
 }
 
+func TestOnlyALongCaseChecksItsInvariantsAtTheEnd(t *testing.T) {
+	for commands, atEnd := range map[int]bool{maxProbed: false, maxProbed + 1: true} {
+		got := imported(t, []byte(strings.Repeat("INCR k\n", commands)))
+		if regexp.MustCompile(`(?m)^probe: +end$`).MatchString(got) != atEnd || strings.Contains(got, "Note: the case is long") != atEnd {
+			t.Errorf("%d commands:\n%.400s", commands, got)
+		}
+	}
+}
+
 func TestLongLoopsEndAtTheLimit(t *testing.T) {
 	for _, loop := range []string{
 		`for i in {1..N}; do redis-cli -c set key:$i v; done`,
