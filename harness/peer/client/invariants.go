@@ -179,6 +179,19 @@ func (c *Conn) Keys() ([]Key, error) {
 	return out, nil
 }
 
+// slotsWithKeys returns the slots of all keys, in ascending order. It runs after each step of a case, so it copies and sorts no names.
+func (c *Conn) slotsWithKeys() ([]uint16, error) {
+	r, err := c.query([]string{"KEYS", "*"})
+	if err != nil {
+		return nil, err
+	}
+	var used slot.Set
+	for _, e := range r[0].Elems {
+		used.Add(slot.Of(e.Str))
+	}
+	return slices.Collect(used.All()), nil
+}
+
 // checkKeys compares the per-slot index with the keyspace: each slot lists exactly the keys that hash to it, and the counts add up to
 // DBSIZE. Redis 8.6 lists and counts only the keys of slots that it or its master owns or that it imports
 // (cluster.c:clusterCanAccessKeysInSlot), while DBSIZE counts all. So DBSIZE may be larger unless allSlots is set.
@@ -193,21 +206,16 @@ func (c *Conn) checkKeys(allSlots bool) error {
 }
 
 func (c *Conn) compareKeys(allSlots bool) error {
-	keys, err := c.Keys()
+	slots, err := c.slotsWithKeys()
 	if err != nil {
 		return err
 	}
-	var slots []uint16
-	for _, k := range keys {
-		slots = append(slots, k.Slot)
-	}
-	slots = slices.Compact(slots)
 	cmds := [][]string{{"DBSIZE"}, {"INFO", "keyspace"}}
 	for _, s := range slots {
 		arg := strconv.Itoa(int(s))
 		cmds = append(cmds, []string{"CLUSTER", "COUNTKEYSINSLOT", arg}, []string{"CLUSTER", "GETKEYSINSLOT", arg, "1000000"})
 	}
-	if c.Restricted && len(keys) == 0 { // KEYS may have been denied
+	if c.Restricted && len(slots) == 0 { // KEYS may have been denied
 		cmds = append(cmds, []string{"KEYS", CheckKey})
 	}
 	r, err := c.query(cmds...)
