@@ -18,14 +18,7 @@ row B03), or a place in Redis's source (anchor A03). The default is all cases.`
 
 // completeCases offers the names of cases to the shell.
 func completeCases(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	all, _ := scenario.Load(catalog.FS()) // offer the valid cases even if one is not
-	var names []string
-	for _, c := range scenario.MixesListed.Of(all) {
-		if strings.HasPrefix(c.Name(), prefix) {
-			names = append(names, c.Name())
-		}
-	}
-	return names, cobra.ShellCompDirectiveNoFileComp
+	return catalog.Names(prefix), cobra.ShellCompDirectiveNoFileComp
 }
 
 // completeFlags offers the values of the flags that take one of a few words. A shell

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
@@ -26,6 +27,19 @@ func narrowed(cases fs.FS, patterns []string) fs.FS {
 		return cases
 	}
 	return prefixFS{cases, starts}
+}
+
+// Names returns the names of the cases of [FS] that begin with prefix, with their listed mixes. It parses no other case, and leaves out those that do
+// not parse.
+func Names(prefix string) (names []string) {
+	file, _, _ := strings.Cut(prefix, "@") // the prefix may end anywhere in a mix
+	found, _ := scenario.Load(prefixFS{FS(), []string{file}})
+	for _, c := range scenario.MixesListed.Of(found) {
+		if strings.HasPrefix(c.Name(), prefix) {
+			names = append(names, c.Name())
+		}
+	}
+	return names
 }
 
 // prefixFS lists only the files whose path begins with one of the prefixes.

@@ -2,6 +2,8 @@ package catalog
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -40,5 +42,23 @@ func TestNarrowingSelectsTheSame(t *testing.T) {
 	}
 	if some, err := scenario.LoadAll(narrowed(FS(), []string{"cluster/myid"})); err != nil || len(some) == 0 || len(some) > 5 {
 		t.Errorf("%d files are read for one case: %v", len(some), err)
+	}
+}
+
+func TestNamesAreThoseWithThePrefix(t *testing.T) {
+	all, err := scenario.Load(FS())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, prefix := range []string{"", "re", "redirect/moved_a", "mixed/slots_and_shards@", "mixed/slots_and_shards@oracle=a"} {
+		var want []string
+		for _, c := range scenario.MixesListed.Of(all) {
+			if strings.HasPrefix(c.Name(), prefix) {
+				want = append(want, c.Name())
+			}
+		}
+		if got := Names(prefix); want == nil || !slices.Equal(got, want) {
+			t.Errorf("%q begins %q, want %q", prefix, got, want)
+		}
 	}
 }
