@@ -27,7 +27,7 @@ func (r *reducer) actors() {
 		return
 	}
 	steps := verb.Read(base)
-	r.minimize(len(names), func(keep []bool) *scenario.Case {
+	r.minimize(len(names), never, func(keep []bool) *scenario.Case {
 		return filter(base, func(at int, _ *scenario.Step) bool {
 			for i, name := range names {
 				if !keep[i] && steps[at].Mentions(name) {
@@ -39,9 +39,21 @@ func (r *reducer) actors() {
 	})
 }
 
+// steps drops steps. A case begins with its set-up, and ends with the step that fails. Most of what lies between is needless, until only single
+// steps are left to try.
 func (r *reducer) steps() {
+	r.dropSteps(func(s Span, n int) bool {
+		isInner := s.Lo > 0 && s.Hi < n
+		return isInner && s.Hi-s.Lo > 1
+	})
+}
+
+// stepsAgain drops the few steps that the passes after [reducer.steps] have made needless.
+func (r *reducer) stepsAgain() { r.dropSteps(never) }
+
+func (r *reducer) dropSteps(seemsNeedless guess) {
 	base := r.best
-	r.minimize(len(base.StepList()), func(keep []bool) *scenario.Case {
+	r.minimize(len(base.StepList()), seemsNeedless, func(keep []bool) *scenario.Case {
 		return filter(base, func(i int, _ *scenario.Step) bool { return keep[i] })
 	})
 }
@@ -51,7 +63,7 @@ type place struct{ step, at int }
 
 // dropPlaces minimizes the places of base, which are in ascending order. drop removes one from its step.
 func (r *reducer) dropPlaces(base *scenario.Case, places []place, drop func(st *scenario.Step, at int)) {
-	r.minimize(len(places), func(keep []bool) *scenario.Case {
+	r.minimize(len(places), never, func(keep []bool) *scenario.Case {
 		out := base.Clone()
 		all := out.StepList()
 		for k, p := range slices.Backward(places) {

@@ -33,7 +33,7 @@ type reducer struct {
 // returns the hits in order. The same hits always lead to the same next batch.
 func search(ctx context.Context, c *scenario.Case, batch int, try func([]candidate) []hit) *scenario.Case {
 	r := &reducer{ctx: ctx, best: c, batch: batch, try: try}
-	for _, pass := range []func(){r.actors, r.steps, r.lines, r.words, r.slots, r.values, r.steps, r.rename} {
+	for _, pass := range []func(){r.actors, r.steps, r.lines, r.words, r.slots, r.values, r.stepsAgain, r.rename} {
 		if ctx.Err() == nil {
 			pass()
 		}
@@ -50,9 +50,15 @@ func (r *reducer) accept(candidates ...candidate) bool {
 	return len(hits) > 0
 }
 
+// guess says whether a failure can probably do without a span of the n parts that are left. A wrong yes costs more time than a wrong no, because a
+// case that lacks something that it needs may wait for a timeout.
+type guess func(s Span, n int) bool
+
+func never(Span, int) bool { return false }
+
 // minimize finds a small subset of n parts that still fails. build returns the case with the parts that keep selects, based on the best
 // case at the time of the call. It first drops all parts, then ever smaller chunks.
-func (r *reducer) minimize(n int, build func(keep []bool) *scenario.Case) {
+func (r *reducer) minimize(n int, seemsNeedless guess, build func(keep []bool) *scenario.Case) {
 	left := make([]int, n)
 	for i := range left {
 		left[i] = i
@@ -86,13 +92,6 @@ func (r *reducer) minimize(n int, build func(keep []bool) *scenario.Case) {
 			left, r.best = without(left, needless[0]), hits[0].c
 		}
 	}
-}
-
-// seemsNeedless guesses whether a failure can do without a span of n parts. A case begins with its set-up, and ends with the step that fails. Most
-// of what lies between is needless, until only single parts are left to try.
-func seemsNeedless(s Span, n int) bool {
-	isInner := s.Lo > 0 && s.Hi < n
-	return isInner && s.Hi-s.Lo > 1
 }
 
 // without returns parts without some spans, which are in descending order.

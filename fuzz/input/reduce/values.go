@@ -40,7 +40,7 @@ func vocabulary(c *scenario.Case) []string {
 // replace replaces as many of the values as the failure allows, each everywhere and with the result of with.
 func (r *reducer) replace(values []string, with func(i int, v string) string) {
 	base := r.best
-	r.minimize(len(values), func(keep []bool) *scenario.Case {
+	r.minimize(len(values), never, func(keep []bool) *scenario.Case {
 		to := map[string]string{}
 		for i, v := range values {
 			if !keep[i] {
