@@ -52,16 +52,16 @@ func AppendObject(b []byte, o *store.Object) []byte {
 		name, words = "RPUSH", o.Slice(0, o.Len())
 	case store.Set:
 		name = "SADD"
-		o.Dict.All(func(member string, _ []byte) { words = append(words, []byte(member)) })
+		o.Dict().All(func(member string, _ []byte) { words = append(words, []byte(member)) })
 	case store.Hash:
 		if o.NextField() != 0 {
 			return appendExpire(appendTimedHash(b, o), o)
 		}
 		name = "HSET"
-		o.Dict.All(func(field string, value []byte) { words = append(words, []byte(field), value) })
+		o.Dict().All(func(field string, value []byte) { words = append(words, []byte(field), value) })
 	case store.SortedSet:
 		name = "ZADD"
-		for _, m := range o.ZSet.All() {
+		for _, m := range o.ZSet().All() {
 			words = append(words, strconv.AppendFloat(nil, m.Score, 'g', 17, 64), []byte(m.Member))
 		}
 	}
@@ -80,10 +80,10 @@ func appendExpire(b []byte, o *store.Object) []byte {
 
 // appendTimedHash appends the commands that recreate a hash with field TTLs. Mirrors aof.c:rewriteHashObject.
 func appendTimedHash(b []byte, o *store.Object) []byte {
-	for i := range o.Dict.Len() {
-		field, value := o.Dict.At(i)
+	for i := range o.Dict().Len() {
+		field, value := o.Dict().At(i)
 		b = resp.AppendCommand(b, []byte("HSET"), []byte(o.Key()), []byte(field), value)
-		if when := o.Dict.TimeAt(i); when != 0 {
+		if when := o.Dict().TimeAt(i); when != 0 {
 			b = resp.AppendCommandStrings(b, "HPEXPIREAT", o.Key(), strconv.FormatInt(when, 10), "FIELDS", "1", field)
 		}
 	}

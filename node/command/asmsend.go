@@ -75,7 +75,7 @@ func (s *SlotSnapshot) AppendKey(b []byte, o *store.Object) []byte {
 		return resp.AppendCommand(b, []byte("RESTORE"), []byte(o.Key()), strconv.AppendInt(nil, o.Expire(), 10),
 			s.encoder.AppendBareDump(nil, o), []byte("ABSTTL"))
 	case o.Kind == store.Stream:
-		return appendExpire(appendStream(b, o.Key(), o.Stream), o)
+		return appendExpire(appendStream(b, o.Key(), o.Stream()), o)
 	}
 	return AppendObject(b, o)
 }

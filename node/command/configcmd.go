@@ -186,6 +186,6 @@ func (e *Engine) encodingLimits() store.Limits {
 		Changes:   strings.HasSuffix(e.settings.MaxMemoryPolicy, "-lrm"),
 		Frequency: strings.HasSuffix(e.settings.MaxMemoryPolicy, "-lfu"),
 		LogFactor: n("lfu-log-factor"), DecayTime: n("lfu-decay-time"),
-		ChunkLists: e.DB.Limits.ChunkLists, PlainItem: e.DB.Limits.PlainItem,
+		PlainItem: e.DB.Limits.PlainItem,
 	}
 }

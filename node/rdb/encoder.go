@@ -97,14 +97,14 @@ func (e *Encoder) form(o *store.Object) (kind byte, packed []byte) {
 		switch encoding {
 		case "intset":
 			var members []int64
-			o.Dict.All(func(m string, _ []byte) {
+			o.Dict().All(func(m string, _ []byte) {
 				n, _ := resp.ParseInt([]byte(m))
 				members = append(members, n)
 			})
 			return typeSetIntset, newIntset(members)
 		case "listpack":
 			var elements [][]byte
-			o.Dict.All(func(m string, _ []byte) { elements = append(elements, []byte(m)) })
+			o.Dict().All(func(m string, _ []byte) { elements = append(elements, []byte(m)) })
 			return typeSetListpack, listpack.New(elements)
 		}
 		return typeSet, nil
@@ -113,7 +113,7 @@ func (e *Encoder) form(o *store.Object) (kind byte, packed []byte) {
 			return typeZSet2, nil
 		}
 		var elements [][]byte
-		for _, m := range o.ZSet.All() {
+		for _, m := range o.ZSet().All() {
 			elements = append(elements, []byte(m.Member), resp.FormatDouble(nil, m.Score))
 		}
 		return typeZSetListpack, listpack.New(elements)
@@ -121,17 +121,17 @@ func (e *Encoder) form(o *store.Object) (kind byte, packed []byte) {
 	var elements [][]byte
 	switch {
 	case encoding == "listpackex":
-		for i := range o.Dict.Len() {
-			field, value := o.Dict.At(i)
-			elements = append(elements, []byte(field), value, strconv.AppendInt(nil, o.Dict.TimeAt(i), 10))
+		for i := range o.Dict().Len() {
+			field, value := o.Dict().At(i)
+			elements = append(elements, []byte(field), value, strconv.AppendInt(nil, o.Dict().TimeAt(i), 10))
 		}
 		return typeListpackTTL, listpack.New(elements)
-	case encoding == "hashtable" && o.Dict.Next() != store.Never:
+	case encoding == "hashtable" && o.Dict().Next() != store.Never:
 		return typeHashTTL, nil
 	case encoding == "hashtable":
 		return typeHash, nil
 	}
-	o.Dict.All(func(field string, value []byte) { elements = append(elements, []byte(field), value) })
+	o.Dict().All(func(field string, value []byte) { elements = append(elements, []byte(field), value) })
 	return typeHashListpack, listpack.New(elements)
 }
 
@@ -140,26 +140,26 @@ func (e *Encoder) appendBody(b []byte, o *store.Object, kind byte, packed []byte
 	case kind == typeListpackTTL:
 		return e.appendString(binary.LittleEndian.AppendUint64(b, uint64(o.NextField())), packed)
 	case kind == typeHashTTL:
-		return e.appendTimedHash(b, o.Dict)
+		return e.appendTimedHash(b, o.Dict())
 	case packed != nil:
 		return e.appendString(b, packed)
 	case kind == typeString:
 		return e.appendString(b, o.Str)
 	case kind == typeStream4:
-		return e.appendStream(b, o.Stream)
+		return e.appendStream(b, o.Stream())
 	case kind == typeListQuicklist2:
 		return e.appendQuicklist(b, o)
 	case kind == typeZSet2:
-		b = appendLength(b, uint64(o.ZSet.Len()))
-		members := o.ZSet.All()
+		b = appendLength(b, uint64(o.ZSet().Len()))
+		members := o.ZSet().All()
 		for _, member := range slices.Backward(members) { // the highest first
 			b = e.appendString(b, []byte(member.Member))
 			b = binary.LittleEndian.AppendUint64(b, math.Float64bits(member.Score))
 		}
 		return b
 	}
-	b = appendLength(b, uint64(o.Dict.Len()))
-	o.Dict.All(func(name string, value []byte) {
+	b = appendLength(b, uint64(o.Dict().Len()))
+	o.Dict().All(func(name string, value []byte) {
 		b = e.appendString(b, []byte(name))
 		if kind == typeHash {
 			b = e.appendString(b, value)

@@ -39,25 +39,25 @@ func content(o *store.Object) []string {
 	var out []string
 	switch o.Kind {
 	case store.Stream:
-		return []string{fmt.Sprint(o.Stream.Length)}
+		return []string{fmt.Sprint(o.Stream().Length)}
 	case store.String:
 		return []string{string(o.Str)}
 	case store.List:
-		for _, it := range o.Items {
+		for _, it := range o.AllItems() {
 			out = append(out, string(it))
 		}
 	case store.Set:
-		o.Dict.All(func(m string, _ []byte) { out = append(out, m) })
+		o.Dict().All(func(m string, _ []byte) { out = append(out, m) })
 		slices.Sort(out)
 	case store.Hash:
-		o.Dict.All(func(f string, _ []byte) { out = append(out, f) })
+		o.Dict().All(func(f string, _ []byte) { out = append(out, f) })
 		slices.Sort(out)
 		for i, f := range slices.Clone(out) {
-			v, _ := o.Dict.Get([]byte(f))
+			v, _ := o.Dict().Get([]byte(f))
 			out = slices.Insert(out, 2*i+1, string(v))
 		}
 	default:
-		for _, m := range o.ZSet.All() {
+		for _, m := range o.ZSet().All() {
 			out = append(out, m.Member, string(resp.FormatDouble(nil, m.Score)))
 		}
 	}

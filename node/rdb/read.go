@@ -107,35 +107,35 @@ func (in *input) collection(kind store.Kind, elements [][]byte) *store.Object {
 	if (kind == store.Hash || kind == store.SortedSet) && len(elements)%2 != 0 {
 		in.fail("integrity check failed: an odd number of elements in a %s", kind)
 	}
-	o := &store.Object{Kind: kind}
 	switch kind {
 	case store.List:
 		return store.NewItems(elements)
 	case store.Set:
-		o.Dict = store.NewDict()
+		d := store.NewDict(kind)
 		for _, m := range elements {
-			if !o.Dict.Set(m, nil) {
+			if !d.Set(m, nil) {
 				in.fail("duplicate set members")
 			}
 		}
+		return d.Object()
 	case store.Hash:
-		o.Dict = store.NewDict()
+		d := store.NewDict(kind)
 		for i := 0; i < len(elements); i += 2 {
-			if !o.Dict.Set(elements[i], elements[i+1]) {
+			if !d.Set(elements[i], elements[i+1]) {
 				in.fail("Hash integrity check failed: duplicate hash fields")
 			}
 		}
-	case store.SortedSet:
-		o.ZSet = store.NewLarge() // which keeps a score of -0
-		for i := 0; i < len(elements); i += 2 {
-			score, err := strconv.ParseFloat(string(elements[i+1]), 64)
-			if err != nil {
-				in.fail("a score that is not a number")
-			}
-			in.score(o.ZSet, elements[i], score)
-		}
+		return d.Object()
 	}
-	return o
+	z := store.NewLarge() // which keeps a score of -0
+	for i := 0; i < len(elements); i += 2 {
+		score, err := strconv.ParseFloat(string(elements[i+1]), 64)
+		if err != nil {
+			in.fail("a score that is not a number")
+		}
+		in.score(z, elements[i], score)
+	}
+	return z.Object()
 }
 
 func (in *input) score(z *store.ZSet, member []byte, score float64) {
@@ -159,7 +159,7 @@ func (in *input) sortedSet(kind byte) *store.Object {
 			in.score(z, member, in.decimal())
 		}
 	}
-	return &store.Object{Kind: store.SortedSet, ZSet: z.Undecided()}
+	return z.Undecided().Object()
 }
 
 // decimal reads a score of RDB before version 8. Mirrors rdb.c:rdbLoadDoubleValue.

@@ -93,7 +93,7 @@ func (in *input) stream(kind byte) *store.Object {
 	if kind == typeStream4 {
 		in.idempotence(&s.Idempotence)
 	}
-	return &store.Object{Kind: store.Stream, Stream: s}
+	return store.NewStream(s)
 }
 
 // id reads an ID that is saved as two lengths.

@@ -30,7 +30,7 @@ func (in *input) timedHash(kind byte) *store.Object {
 	if n == 0 {
 		return empty
 	}
-	d := store.NewDict()
+	d := store.NewDict(store.Hash)
 	for ; n > 0; n-- {
 		when := in.count()
 		if kind == typeHashTTL && when != 0 {
@@ -41,7 +41,7 @@ func (in *input) timedHash(kind byte) *store.Object {
 		}
 		in.timedField(d, in.string(), in.string(), int64(when), false)
 	}
-	return &store.Object{Kind: store.Hash, Dict: d}
+	return d.Object()
 }
 
 // timedListpack reads a listpack hash with expiring fields.
@@ -57,7 +57,7 @@ func (in *input) timedListpack(kind byte) *store.Object {
 	if len(elements)%3 != 0 {
 		in.fail("a hash listpack with %d elements, not triples of field, value and expiry time", len(elements))
 	}
-	d, previous := store.NewDict(), int64(0)
+	d, previous := store.NewDict(store.Hash), int64(0)
 	for i := 0; i < len(elements); i += 3 {
 		when, ok := resp.ParseInt(elements[i+2])
 		if !ok || when < 0 || when > latestField {
@@ -70,7 +70,7 @@ func (in *input) timedListpack(kind byte) *store.Object {
 		previous = rank
 		in.timedField(d, elements[i], elements[i+1], when, true)
 	}
-	return &store.Object{Kind: store.Hash, Dict: d}
+	return d.Object()
 }
 
 func (in *input) timedField(d *store.Dict, field, value []byte, when int64, inOrder bool) {

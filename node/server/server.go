@@ -202,7 +202,6 @@ func (s *server) start() error {
 	}
 	s.core.SetRemember(remembers())
 	db := store.New()
-	db.Limits.ChunkLists = true
 	s.engine = command.New(command.Options{
 		Cluster: s.core, DB: db, Config: cfg, Facts: f, Host: (*host)(s), Rand: random, Standalone: !cfg.Bool("cluster-enabled"),
 	})

@@ -1,78 +1,33 @@
 package store
 
 import (
-	"bytes"
 	"cmp"
-	"slices"
+
+	"github.com/slotdiff/slotdiff/node/listpack"
 )
 
 const (
 	chunkItems = 256  // the most items in a chunk
-	chunkBytes = 8192 // the most bytes in a chunk that has several items
+	chunkBytes = 8192 // the size from which a chunk no longer grows
 )
 
-// chunks holds a long list as a doubly linked list of chunks. It has no pointer per item, so the garbage collector has little to scan,
+// chunks holds a long list as a doubly linked list of pages. It has no pointer per item, so the garbage collector has little to scan,
 // and growing never copies more than one chunk. No chunk in the list is empty.
 type chunks struct {
 	head, tail *chunk
 	len        int
+	packed     int // the size of the items in a listpack, in bytes
 }
 
 // chunk is a run of consecutive items.
 type chunk struct {
 	prev, next *chunk
-	// data is append-only, so items stay valid for callers and forks after they are removed.
-	// If it is longer than chunkBytes, all of it is the chunk's only item.
-	data  []byte
-	spans []extent // in list order
+	page
 }
 
-// extent locates an item in its chunk's data.
-type extent struct{ from, to uint16 }
-
-func (c *chunk) item(i int) []byte {
-	if len(c.data) > chunkBytes {
-		return slices.Clip(c.data)
-	}
-	s := c.spans[i]
-	return c.data[s.from:s.to:s.to]
-}
-
-// compact drops the bytes of removed items if they are more than half of the data.
-func (c *chunk) compact() {
-	live := 0
-	for i := range c.spans {
-		live += len(c.item(i))
-	}
-	if 2*live >= len(c.data) {
-		return
-	}
-	data := make([]byte, 0, live)
-	for i := range c.spans {
-		from := len(data)
-		data = append(data, c.item(i)...)
-		c.spans[i] = extent{uint16(from), uint16(len(data))}
-	}
-	c.data, c.spans = data, slices.Clone(c.spans)
-}
-
-// makeRoom reports whether the chunk, which may be nil, can take an item of the given size.
-func (c *chunk) makeRoom(size int) bool {
-	if c == nil || len(c.spans) == chunkItems {
-		return false
-	}
-	if len(c.data)+size > min(cap(c.data), chunkBytes) {
-		c.compact()
-	}
-	return len(c.data)+size <= chunkBytes
-}
-
-func (c *chunk) insert(i int, item []byte) {
-	from := len(c.data)
-	c.data = append(c.data, item...)
-	c.spans = append(c.spans, extent{})
-	copy(c.spans[i+1:], c.spans[i:])
-	c.spans[i] = extent{uint16(from), uint16(len(c.data))}
+// takes reports whether the chunk, which may be nil, has or can make room for an item.
+func (c *chunk) takes(item []byte) bool {
+	return c != nil && c.len() < chunkItems && c.makeRoom(cost(len(item)), chunkBytes)
 }
 
 // join makes two chunks neighbors. Nil stands for an end of the list.
@@ -98,16 +53,16 @@ func (l *chunks) link(prev, c, next *chunk) {
 func (l *chunks) find(i int) (*chunk, int) {
 	if i < l.len/2 {
 		c := l.head
-		for ; i >= len(c.spans); c = c.next {
-			i -= len(c.spans)
+		for ; i >= c.len(); c = c.next {
+			i -= c.len()
 		}
 		return c, i
 	}
 	c, back := l.tail, l.len-i
-	for ; back > len(c.spans); c = c.prev {
-		back -= len(c.spans)
+	for ; back > c.len(); c = c.prev {
+		back -= c.len()
 	}
-	return c, len(c.spans) - back
+	return c, c.len() - back
 }
 
 // insert adds a copy of item before item i.
@@ -116,30 +71,29 @@ func (l *chunks) insert(i int, item []byte) {
 		l.insertBetween(l.tail, nil, item)
 	} else if c, at := l.find(i); at == 0 {
 		l.insertBetween(c.prev, c, item)
-	} else if c.makeRoom(len(item)) {
+	} else if c.takes(item) {
 		c.insert(at, item)
 	} else {
-		l.link(c, &chunk{data: slices.Clip(c.data), spans: slices.Clone(c.spans[at:])}, c.next)
-		c.spans = c.spans[:at]
-		c.compact()
-		c.next.compact()
+		l.link(c, &chunk{page: c.slice(at, c.len(), 0)}, c.next)
+		c.page = c.slice(0, at, 0)
 		l.insertBetween(c, c.next, item)
 	}
 	l.len++
+	l.packed += listpack.Size(item)
 }
 
 func (l *chunks) insertBetween(prev, next *chunk, item []byte) {
 	switch {
-	case prev.makeRoom(len(item)):
-		prev.insert(len(prev.spans), item)
-	case next.makeRoom(len(item)):
+	case prev.takes(item):
+		prev.insert(prev.len(), item)
+	case next.takes(item):
 		next.insert(0, item)
 	default:
 		items := 1
 		if (prev == nil) != (next == nil) { // a list that grows at an end is likely to fill another chunk like the last one
-			items = max(1, min(len(cmp.Or(prev, next).spans), chunkBytes/max(len(item), 1)))
+			items = max(1, min(cmp.Or(prev, next).len(), chunkBytes/cost(len(item))))
 		}
-		c := &chunk{data: make([]byte, 0, items*len(item)), spans: make([]extent, 0, items)}
+		c := &chunk{page: newPage(items * cost(len(item)))}
 		c.insert(0, item)
 		l.link(prev, c, next)
 	}
@@ -149,15 +103,16 @@ func (l *chunks) insertBetween(prev, next *chunk, item []byte) {
 func (l *chunks) delete(i int) []byte {
 	c, at := l.find(i)
 	item := c.item(at)
-	l.deleteIn(c, at)
+	c.delete(at)
+	l.lost(c, item, 1)
 	return item
 }
 
-// deleteIn removes an item of a chunk. A chunk that becomes empty leaves the list, but keeps its own links.
-func (l *chunks) deleteIn(c *chunk, at int) {
-	c.spans = slices.Delete(c.spans, at, at+1)
-	l.len--
-	if len(c.spans) == 0 {
+// lost notes that n copies of an item were deleted from a chunk. A chunk that is empty leaves the list, but keeps its own links.
+func (l *chunks) lost(c *chunk, item []byte, n int) {
+	l.len -= n
+	l.packed -= n * listpack.Size(item)
+	if c.len() == 0 {
 		l.join(c.prev, c.next)
 	}
 }
@@ -169,22 +124,9 @@ func (l *chunks) remove(item []byte, most int, fromTail bool) (removed int) {
 		c = l.tail
 	}
 	for c != nil && removed < most {
-		n := len(c.spans)
-		for kept := 0; kept < len(c.spans) && removed < most; {
-			at := kept
-			if fromTail {
-				at = len(c.spans) - 1 - kept
-			}
-			if bytes.Equal(c.item(at), item) {
-				l.deleteIn(c, at)
-				removed++
-			} else {
-				kept++
-			}
-		}
-		if len(c.spans) < n {
-			c.compact()
-		}
+		n := c.remove(item, most-removed, fromTail)
+		l.lost(c, item, n)
+		removed += n
 		if fromTail {
 			c = c.prev
 		} else {
@@ -202,8 +144,8 @@ func (l *chunks) walk(i, n, step int, yield func(int, []byte) bool) {
 	c, at := l.find(i)
 	for ; n > 0; n, i, at = n-1, i+step, at+step {
 		if at < 0 {
-			c, at = c.prev, len(c.prev.spans)-1
-		} else if at == len(c.spans) {
+			c, at = c.prev, c.prev.len()-1
+		} else if at == c.len() {
 			c, at = c.next, 0
 		}
 		if !yield(i, c.item(at)) {
@@ -212,14 +154,11 @@ func (l *chunks) walk(i, n, step int, yield func(int, []byte) bool) {
 	}
 }
 
-// fork returns an independent list that shares the bytes of the items. It only reads l.
-func (l *chunks) fork() *chunks {
-	if l == nil {
-		return nil
-	}
-	f := &chunks{len: l.len}
+// clone returns a copy. It only reads l.
+func (l *chunks) clone() *chunks {
+	out := &chunks{len: l.len, packed: l.packed}
 	for c := l.head; c != nil; c = c.next {
-		f.link(f.tail, &chunk{data: slices.Clip(c.data), spans: slices.Clone(c.spans)}, nil)
+		out.link(out.tail, &chunk{page: c.clone()}, nil)
 	}
-	return f
+	return out
 }

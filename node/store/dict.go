@@ -6,97 +6,144 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// form is the encoding that Redis would use for a collection. It depends on the collection's history, not only on its contents.
-type form uint8
+// Dict holds the fields of a hash, or the members of a set with empty values. While it is small, it keeps insertion order.
+//
+// Its fields are in a page, unless it is a hash table, has expiry times, is being loaded, or is too large for one.
+type Dict Object
 
-const (
-	loose  form = iota // not in a keyspace yet; the limits will decide
-	ints               // an intset, in numeric order
-	packed             // a listpack, in insertion order
-	table              // a hash table or skiplist, whose order need not match Redis's
-)
-
-// Dict holds the fields of a hash, or the members of a set with nil values. While it is small, it keeps insertion order.
-type Dict struct {
-	limits    *Limits // nil until it is in a keyspace
-	form      form
-	index     map[string]int // nil while a linear search of names is faster
-	names     []string
-	vals      [][]byte
-	times     []int64                   // each field's expiry time, or zero; nil if no field ever had one
-	due       *btree.BTreeG[timedField] // the fields with an expiry time, if form is table
-	nextCheck int64                     // when the DB next checks for expired fields; zero means never
+// wideDict holds the fields of a Dict that are not in a page.
+type wideDict struct {
+	index      map[string]int // nil while a search of names is faster
+	names      []string
+	vals       [][]byte
+	times      []int64                   // each field's expiry time, or zero; nil if no field ever had one
+	due        *btree.BTreeG[timedField] // the fields with an expiry time, if the form is table
+	nextCheck  int64                     // when the DB next checks for expired fields; zero means never
+	entryBytes int                       // the sum of [Dict.entryBytes]
 }
 
-// indexed is the number of names from which a Dict has an index.
+// indexed is the number of names from which a wideDict has an index.
 const indexed = 32
 
-// NewDict returns an empty Dict.
-func NewDict() *Dict { return &Dict{} }
+// NewDict returns an empty set or hash that is in no keyspace.
+func NewDict(kind Kind) *Dict { return &Dict{Kind: kind, body: &body{dict: &wideDict{}}} }
+
+// Object returns the value that d is.
+func (d *Dict) Object() *Object { return (*Object)(d) }
+
+func (d *Dict) page() *page { return d.Object().page() }
 
 // Len returns the number of fields.
-func (d *Dict) Len() int { return len(d.names) }
+func (d *Dict) Len() int {
+	if w := d.body.dict; w != nil {
+		return len(w.names)
+	}
+	return d.page().len()
+}
+
+// At returns the field at a position below Len. Callers may keep the value, but must not write to it.
+func (d *Dict) At(i int) (name string, val []byte) {
+	if w := d.body.dict; w != nil {
+		return w.names[i], w.vals[i]
+	}
+	return d.page().pair(i)
+}
+
+func (d *Dict) name(i int) string {
+	name, _ := d.At(i)
+	return name
+}
+
+// All calls f for every field in order.
+func (d *Dict) All(f func(name string, val []byte)) {
+	for i := range d.Len() {
+		f(d.At(i))
+	}
+}
 
 // find returns the position of a name, or -1.
 func (d *Dict) find(name []byte) int {
-	if d.index != nil {
-		if i, ok := d.index[string(name)]; ok {
+	switch w := d.body.dict; {
+	case w != nil && w.index != nil:
+		if i, ok := w.index[string(name)]; ok {
 			return i
 		}
-		return -1
-	}
-	if d.form == ints {
+	case d.form == ints:
 		if i, ok := d.search(name); ok {
 			return i
 		}
-		return -1
-	}
-	for i, n := range d.names {
-		if n == string(name) {
-			return i
-		}
+	case w != nil:
+		return slices.Index(w.names, view(name))
+	default:
+		return d.page().findPair(view(name))
 	}
 	return -1
 }
 
 // Get returns the value of a field.
 func (d *Dict) Get(name []byte) ([]byte, bool) {
-	if i := d.find(name); i >= 0 {
-		return d.vals[i], true
+	i := d.find(name)
+	if i < 0 {
+		return nil, false
 	}
-	return nil, false
+	_, val := d.At(i)
+	return val, true
 }
 
 // Set stores a copy of name and value and reports whether the field is new.
 func (d *Dict) Set(name, val []byte) bool {
 	if i := d.find(name); i >= 0 {
-		d.vals[i] = slices.Clone(val)
+		d.replace(i, val)
 		return false
 	}
-	d.insert(len(d.names), string(name), slices.Clone(val))
+	d.insert(d.Len(), name, val)
 	return true
 }
 
-// insert adds a new name at a position.
-func (d *Dict) insert(at int, name string, val []byte) {
-	d.names = slices.Insert(d.names, at, name)
-	d.vals = slices.Insert(d.vals, at, val)
-	if d.times != nil {
-		d.times = slices.Insert(d.times, at, 0)
+// replace gives the field at a position a copy of val.
+func (d *Dict) replace(i int, val []byte) {
+	name, old := d.At(i)
+	if d.body.dict == nil && d.page().insertPair(i, name, val) {
+		d.page().delete(i + 1)
+		return
+	}
+	w := d.widen()
+	w.entryBytes += d.entryBytes(name, val) - d.entryBytes(name, old)
+	w.vals[i] = slices.Clone(val)
+}
+
+// insert adds a copy of a new field at a position.
+func (d *Dict) insert(at int, name, val []byte) {
+	if d.body.dict == nil && d.page().insertPair(at, view(name), val) {
+		return
+	}
+	d.widen()
+	d.insertWide(at, string(name), slices.Clone(val))
+}
+
+func (d *Dict) insertWide(at int, name string, val []byte) {
+	w := d.body.dict
+	w.entryBytes += d.entryBytes(name, val)
+	w.names = slices.Insert(w.names, at, name)
+	w.vals = slices.Insert(w.vals, at, val)
+	if w.times != nil {
+		w.times = slices.Insert(w.times, at, 0)
 	}
 	switch {
-	case d.index != nil:
-		d.reindex(at)
-	case d.form == table || d.form != ints && len(d.names) > indexed:
-		d.index = make(map[string]int, len(d.names))
-		d.reindex(0)
+	case w.index != nil:
+		w.reindex(at)
+	case d.form != ints && len(w.names) > indexed:
+		w.reindex(0)
 	}
 }
 
-// reindex updates the index for the names from a position on.
-func (d *Dict) reindex(from int) {
-	for i := from; i < len(d.names); i++ {
-		d.index[d.names[i]] = i
+// reindex updates the index for the names from a position on. It creates the index if there is none.
+func (w *wideDict) reindex(from int) {
+	if w.index == nil {
+		w.index = make(map[string]int, len(w.names))
+	}
+	for i := from; i < len(w.names); i++ {
+		w.index[w.names[i]] = i
 	}
 }
 
@@ -110,39 +157,56 @@ func (d *Dict) Delete(name []byte) bool {
 }
 
 func (d *Dict) removeAt(i int) {
-	if d.times != nil {
-		d.setTime(i, 0)
+	w := d.body.dict
+	if w == nil {
+		d.page().delete(i)
+		return
 	}
-	if d.index != nil {
-		delete(d.index, d.names[i])
+	w.entryBytes -= d.entryBytes(d.At(i))
+	if w.times != nil {
+		w.setTime(i, 0)
 	}
-	last := len(d.names) - 1
+	delete(w.index, w.names[i])
+	last := len(w.names) - 1
 	if d.form == table && i < last { // the last field takes its position
-		d.names[i], d.vals[i] = d.names[last], d.vals[last]
-		if d.times != nil {
-			d.times[i] = d.times[last]
+		w.names[i], w.vals[i] = w.names[last], w.vals[last]
+		if w.times != nil {
+			w.times[i] = w.times[last]
 		}
-		d.index[d.names[i]] = i
+		w.index[w.names[i]] = i
 		i = last
 	}
-	d.names, d.vals = slices.Delete(d.names, i, i+1), slices.Delete(d.vals, i, i+1)
-	if d.times != nil {
-		d.times = slices.Delete(d.times, i, i+1)
+	w.names, w.vals = slices.Delete(w.names, i, i+1), slices.Delete(w.vals, i, i+1)
+	if w.times != nil {
+		w.times = slices.Delete(w.times, i, i+1)
 	}
-	if d.index != nil {
-		d.reindex(i)
-	}
-}
-
-// All calls f for every field in order.
-func (d *Dict) All(f func(name string, val []byte)) {
-	for i, n := range d.names {
-		f(n, d.vals[i])
+	if w.index != nil {
+		w.reindex(i)
 	}
 }
 
-// At returns the field at a position below Len.
-func (d *Dict) At(i int) (name string, val []byte) { return d.names[i], d.vals[i] }
+// widen moves the fields out of their page, if they are in one.
+func (d *Dict) widen() *wideDict {
+	if d.body.dict == nil {
+		p := *d.page()
+		d.Str, d.body = nil, &body{limits: d.body.limits, dict: &wideDict{}}
+		for i := range p.len() {
+			name, val := p.pair(i)
+			d.insertWide(i, name, val)
+		}
+	}
+	return d.body.dict
+}
+
+// narrow moves the fields into a page, if they may be in one.
+func (d *Dict) narrow() {
+	if d.body.dict == nil || d.form == table || d.timed() {
+		return
+	}
+	if p, fits := pageOfPairs(d.Len(), d.At); fits {
+		d.Str, d.body = p, &body{limits: d.body.limits}
+	}
+}
 
 // convertToTable changes the encoding to a hash table.
 func (d *Dict) convertToTable() {
@@ -150,9 +214,8 @@ func (d *Dict) convertToTable() {
 		return
 	}
 	d.form = table
-	if d.index == nil {
-		d.index = make(map[string]int, len(d.names))
-		d.reindex(0)
+	if w := d.widen(); w.index == nil {
+		w.reindex(0)
 	}
 	d.schedule()
 }

@@ -16,9 +16,6 @@ type Limits struct {
 	// PlainItem is the size from which a list item is a node of its own (DEBUG QUICKLIST-PACKED-THRESHOLD). Zero means that ListSize decides.
 	PlainItem int64
 
-	// ChunkLists stores long lists compactly. Their [Object.Items] is then nil; [Object.Walk] reads lists of both kinds.
-	ChunkLists bool
-
 	Frequency bool // maxmemory-policy is an LFU policy
 	Changes   bool // maxmemory-policy is an LRM policy, which goes by the last modification
 	LogFactor int  // lfu-log-factor
@@ -43,24 +40,17 @@ func (o *Object) EncodingName(l *Limits) string {
 		o = o.Clone()
 		o.settle(l)
 	}
-	switch o.Kind {
-	case List:
-		if o.list().quick {
-			return "quicklist"
-		}
-	case SortedSet:
-		if o.ZSet.large {
-			return "skiplist"
-		}
-	default:
-		switch {
-		case o.Dict.form == ints:
-			return "intset"
-		case o.Dict.form == table:
-			return "hashtable"
-		case o.Dict.times != nil:
-			return "listpackex"
-		}
+	switch {
+	case o.form == table && o.Kind == List:
+		return "quicklist"
+	case o.form == table && o.Kind == SortedSet:
+		return "skiplist"
+	case o.form == table:
+		return "hashtable"
+	case o.form == ints:
+		return "intset"
+	case o.Kind == Hash && o.Dict().timed():
+		return "listpackex"
 	}
 	return "listpack"
 }
@@ -79,11 +69,8 @@ func (o *Object) stringEncoding() string {
 // AsListpack marks a set, hash or sorted set that was loaded from a listpack or ziplist, and returns it. It stays one unless it has too
 // many elements, however long they are.
 func (o *Object) AsListpack() *Object {
-	switch o.Kind {
-	case Set, Hash:
-		o.Dict.form = packed
-	case SortedSet:
-		o.ZSet.large, o.ZSet.loadedPacked = false, true
+	if o.Kind == Set || o.Kind == Hash || o.Kind == SortedSet {
+		o.form, o.loadedPacked = packed, true
 	}
 	return o
 }
@@ -91,70 +78,71 @@ func (o *Object) AsListpack() *Object {
 // AsQuicklist marks a loaded list that is a quicklist however short it is, and returns it.
 func (o *Object) AsQuicklist() *Object {
 	if o.Kind == List {
-		o.list().quick = true
+		o.form = table
 	}
 	return o
 }
 
 // isLoose reports whether a collection has never been in a keyspace.
-func (o *Object) isLoose() bool {
-	switch o.Kind {
-	case List:
-		return o.list().limits == nil
-	case Set, Hash:
-		return o.Dict.limits == nil
-	case SortedSet:
-		return o.ZSet.limits == nil
-	}
-	return false
-}
+func (o *Object) isLoose() bool { return o.Kind != String && o.Kind != Stream && o.body.limits == nil }
 
 // settle chooses the encoding of a built or loaded collection under the given limits. Mirrors rdb.c:rdbLoadObject.
 func (o *Object) settle(l *Limits) {
+	b := *o.body
+	b.limits, o.body = l, &b
 	switch o.Kind {
 	case List:
-		o.list().limits, o.list().compressed = l, l.CompressLists
+		o.compressed = l.CompressLists
 		o.Grow()
-		o.chunkIfLong()
 	case Set:
-		o.Dict.settleSet(l)
+		o.Dict().settleSet(l)
+		o.Dict().narrow()
 	case Hash:
-		o.Dict.settleHash(l)
+		o.Dict().settleHash(l)
+		o.Dict().narrow()
 	case SortedSet:
-		if o.ZSet.undecided {
-			o.ZSet = o.ZSet.StoredBy(l)
-			return
-		}
-		z := o.ZSet
-		z.limits = l
-		z.large = z.large || z.Len() > l.ZSetEntries || !z.loadedPacked && z.longest() > l.ZSetValue
+		o.ZSet().settle(l)
 	}
 }
 
 func (d *Dict) settleSet(l *Limits) {
-	d.limits = l
-	switch d.form {
-	case loose:
-		d.form = packed
-		if d.Pack(); d.form == packed && (len(d.names) > l.SetEntries || d.longest() > l.SetValue) {
-			d.convertToTable()
-		}
-	default:
-		d.Expect(len(d.names))
+	if d.form != loose {
+		d.Expect(d.Len())
+		return
+	}
+	d.form = packed
+	if d.Pack(); d.form == packed && (d.Len() > l.SetEntries || d.longest() > l.SetValue) {
+		d.convertToTable()
 	}
 }
 
 func (d *Dict) settleHash(l *Limits) {
-	d.limits = l
 	if d.form == table {
 		return
 	}
-	mixed := d.form == loose && d.times != nil
+	mixed := d.form == loose && d.timed()
 	tooLong := d.form == loose && d.longest() > l.HashValue
 	d.form = packed
-	if len(d.names) > l.HashEntries || tooLong {
+	if d.Len() > l.HashEntries || tooLong {
 		d.convertToTable()
 	} else if mixed {
 		d.arrange()
 	}
+}
+
+// settle converts the result of a set operation to a listpack if it fits the limits. Mirrors t_zset.c:zsetConvertToListpackIfNeeded.
+func (z *ZSet) settle(l *Limits) {
+	switch {
+	case z.Len() > l.ZSetEntries, !z.loadedPacked && z.longest() > l.ZSetValue:
+		z.convertToSkiplist()
+	case z.undecided:
+		members := z.All()
+		z.form, z.body, z.Str = packed, &body{limits: l}, nil
+		for _, m := range members {
+			z.Set(m.Member, m.Score)
+		}
+	case z.Packed():
+		z.narrow()
+	}
+	z.undecided = false
 }

@@ -13,23 +13,23 @@ func TestEncodings(t *testing.T) {
 		words := strings.Fields(members)
 		o := db.NewSet([]byte(words[0]), len(words))
 		for _, m := range words {
-			o.Dict.Add([]byte(m))
+			o.Dict().Add([]byte(m))
 		}
 		return o
 	}
 	shrunk := set("1 2 3 a")
-	shrunk.Dict.Delete([]byte("a"))
+	shrunk.Dict().Delete([]byte("a"))
 	large := db.NewHash()
 	for i := range 600 {
-		large.Dict.SetField(fmt.Append(nil, i), nil, false)
+		large.Dict().SetField(fmt.Append(nil, i), nil, false)
 	}
 	for i := range 599 {
-		large.Dict.Delete(fmt.Append(nil, i))
+		large.Dict().Delete(fmt.Append(nil, i))
 	}
 	timed := db.NewHash()
-	timed.Dict.SetField([]byte("f"), []byte("v"), false)
-	timed.Dict.SetTime([]byte("f"), 5)
-	timed.Dict.SetTime([]byte("f"), 0)
+	timed.Dict().SetField([]byte("f"), []byte("v"), false)
+	timed.Dict().SetTime([]byte("f"), 5)
+	timed.Dict().SetTime([]byte("f"), 0)
 	list := db.NewList()
 	for range 3 {
 		list.Grow(make([]byte, 4000))
@@ -48,7 +48,7 @@ func TestEncodings(t *testing.T) {
 		{set("1 " + strings.Repeat("x", 65)), "hashtable"},
 	} {
 		if got := c.o.EncodingName(db.Limits); got != c.want {
-			t.Errorf("%s %v: %s, want %s", c.o.Kind, c.o.Dict, got, c.want)
+			t.Errorf("%s %v: %s, want %s", c.o.Kind, c.o.Dict(), got, c.want)
 		}
 	}
 	list.PopHead()
@@ -65,18 +65,18 @@ func TestFieldTimes(t *testing.T) {
 		h := db.NewHash()
 		db.Put([]byte("h"), h, 0)
 		for i := range n {
-			h.Dict.SetField(fmt.Append(nil, i), []byte("v"), false)
+			h.Dict().SetField(fmt.Append(nil, i), []byte("v"), false)
 		}
 		for i := range 5 {
-			h.Dict.SetTime(fmt.Append(nil, i), int64(100000-i*10000))
+			h.Dict().SetTime(fmt.Append(nil, i), int64(100000-i*10000))
 		}
-		h.Dict.SetField([]byte("1"), []byte("w"), true)
-		h.Dict.SetField([]byte("2"), []byte("w"), false)
+		h.Dict().SetField([]byte("1"), []byte("w"), true)
+		h.Dict().SetField([]byte("2"), []byte("w"), false)
 		db.FieldsTimed(h, 60000)
 		if got := h.NextField(); got != 60000 {
 			t.Errorf("%d fields: looked at again at %d", n, got)
 		}
-		if got := fmt.Sprint(db.TakeFields(h, 90000, 2), db.TakeFields(h, 90000, 9), h.Dict.Len(), h.NextField()); got != "[4 3] [1] "+fmt.Sprint(n-3)+" 100000" {
+		if got := fmt.Sprint(db.TakeFields(h, 90000, 2), db.TakeFields(h, 90000, 9), h.Dict().Len(), h.NextField()); got != "[4 3] [1] "+fmt.Sprint(n-3)+" 100000" {
 			t.Errorf("%d fields: %s", n, got)
 		}
 	}
@@ -87,7 +87,7 @@ func TestScanElements(t *testing.T) {
 	db := New()
 	o := db.NewHash()
 	for i := range 2000 {
-		o.Dict.SetField(fmt.Append(nil, i), nil, false)
+		o.Dict().SetField(fmt.Append(nil, i), nil, false)
 	}
 	seen := map[string]bool{}
 	gone := 1
@@ -97,7 +97,7 @@ func TestScanElements(t *testing.T) {
 			break
 		}
 		for range 5 {
-			o.Dict.Delete(fmt.Append(nil, gone))
+			o.Dict().Delete(fmt.Append(nil, gone))
 			gone = (gone + 2*617) % 2000
 		}
 	}

@@ -2,12 +2,12 @@ package store
 
 // listFields schedules the check for a hash's expired fields.
 func (db *DB) listFields(o *Object) {
-	if o.Dict.nextCheck == 0 && o.Dict.times != nil {
-		if t := o.Dict.Next(); t != Never {
-			o.Dict.nextCheck = t
+	if o.NextField() == 0 {
+		if t := o.Dict().Next(); t != Never {
+			o.body.dict.nextCheck = t
 		}
 	}
-	if o.Dict.nextCheck != 0 {
+	if o.NextField() != 0 {
 		db.fields.Set(o)
 	}
 }
@@ -19,41 +19,42 @@ const slack = 4000
 // FieldsTimed must be called after field expiry times have changed. first is the earliest of the old and new times. Mirrors
 // t_hash.c:hashTypeSetExDone.
 func (db *DB) FieldsTimed(o *Object, first int64) {
-	before := o.Dict.nextCheck
+	before := o.NextField()
 	if before == 0 {
 		before = Never
 	}
-	if before < first || o.Dict.Len() == 0 {
+	if before < first || o.Dict().Len() == 0 {
 		return
 	}
-	if t := o.Dict.Next(); max(t, before)-min(t, before) >= slack {
+	if t := o.Dict().Next(); max(t, before)-min(t, before) >= slack {
 		db.schedule(o, t)
 	}
 }
 
 // Timeless must be called after fields were removed from a hash. If no field with an expiry time is left, it unschedules the hash.
 func (db *DB) Timeless(o *Object) {
-	if o.Dict.nextCheck != 0 && o.Dict.Next() == Never {
+	if o.NextField() != 0 && o.Dict().Next() == Never {
 		db.schedule(o, Never)
 	}
 }
 
 func (db *DB) schedule(o *Object, t int64) {
-	if o.Dict.nextCheck != 0 {
+	if o.NextField() != 0 {
 		db.fields.Delete(o)
+		o.body.dict.nextCheck = 0
 	}
-	if o.Dict.nextCheck = 0; t != Never {
-		o.Dict.nextCheck = t
+	if t != Never {
+		o.body.dict.nextCheck = t
 		db.fields.Set(o)
 	}
 }
 
 // NextField returns when the DB next checks a hash for expired fields, or 0 for never.
 func (o *Object) NextField() int64 {
-	if o.Dict == nil {
+	if o.Kind != Hash || o.body.dict == nil {
 		return 0
 	}
-	return o.Dict.nextCheck
+	return o.body.dict.nextCheck
 }
 
 // WithFields returns the number of hashes that have fields with a time to live.
@@ -61,8 +62,8 @@ func (db *DB) WithFields() int { return db.fields.Len() }
 
 // TakeFields removes up to most expired fields of a hash, and returns their names. Mirrors t_hash.c:hashTypeExpire.
 func (db *DB) TakeFields(o *Object, now int64, most int) []string {
-	names := o.Dict.TakeDue(now, most)
-	db.schedule(o, o.Dict.Next())
+	names := o.Dict().TakeDue(now, most)
+	db.schedule(o, o.Dict().Next())
 	return names
 }
 
@@ -73,7 +74,7 @@ func (db *DB) DueFields(now int64, most int) []*Object {
 		return nil
 	}
 	db.fields.Scan(func(o *Object) bool {
-		if o.Dict.nextCheck > now || len(out) == most {
+		if o.NextField() > now || len(out) == most {
 			return false
 		}
 		out = append(out, o)

@@ -7,11 +7,11 @@ func (db *DB) Name(key string) { db.idempotent[key] = struct{}{} }
 func (db *DB) ExpireNames(now int64) {
 	for key := range db.idempotent {
 		o := db.Held(key)
-		if o == nil || o.Kind != Stream || o.Stream.Producers == nil {
+		if o == nil || o.Kind != Stream || o.Stream().Producers == nil {
 			delete(db.idempotent, key)
-		} else if o.Stream.Stale(now) {
+		} else if o.Stream().Stale(now) {
 			db.Change([]byte(key))
-			db.Held(key).Stream.Expire(now)
+			db.Held(key).Stream().Expire(now)
 		}
 	}
 }

@@ -1,80 +1,69 @@
 package store
 
 import (
-	"bytes"
 	"iter"
 	"math"
-	"slices"
 
 	"github.com/slotdiff/slotdiff/node/listpack"
 )
 
-// longList is the length above which [Limits.ChunkLists] moves a list from [Object.Items] to chunks.
+// longList is the length above which a list moves from a page to chunks.
 const longList = 16
 
-// listState holds the state of a list apart from [Object.Items].
-type listState struct {
-	limits *Limits
-	quick  bool // it is a quicklist: several listpacks
-	// compressed is what [Limits.CompressLists] was when it became a quicklist.
-	compressed bool
-	size       int     // the size as a single listpack, in bytes; zero if not yet computed
-	chunks     *chunks // if not nil, it has the items
-}
-
-// list returns a list's state, creating it for an Object that was built as a literal.
-func (o *Object) list() *listState {
-	if o.listState == nil {
-		o.listState = &listState{}
-	}
-	return o.listState
-}
-
 // NewList returns an empty list.
-func (db *DB) NewList() *Object { return &Object{Kind: List, listState: &listState{limits: db.Limits}} }
+func (db *DB) NewList() *Object { return &Object{Kind: List, body: db.small} }
 
-// NewItems returns a list that takes ownership of items.
-func NewItems(items [][]byte) *Object { return &Object{Kind: List, Items: items} }
-
-// chunked returns the chunks of a list, or nil if its items are in [Object.Items].
-func (o *Object) chunked() *chunks {
-	if o.listState == nil {
-		return nil
-	}
-	return o.listState.chunks
+// NewItems returns a list with copies of items.
+func NewItems(items [][]byte) *Object {
+	o := &Object{Kind: List, body: &body{}}
+	o.setItems(items)
+	return o
 }
 
-// chunkIfLong moves the items of a long list to chunks, if its keyspace allows that.
-func (o *Object) chunkIfLong() {
-	r := o.list()
-	if len(o.Items) <= longList || r.limits == nil || !r.limits.ChunkLists {
-		return
+// setItems replaces the items of a list.
+func (o *Object) setItems(items [][]byte) {
+	o.Str, o.body = nil, &body{limits: o.body.limits}
+	o.reserveItems(items)
+	for _, item := range items {
+		o.PushTail(item)
 	}
-	r.chunks = &chunks{}
-	for i, item := range o.Items {
-		r.chunks.insert(i, item)
+}
+
+func (o *Object) reserveItems(items [][]byte) {
+	room := 0
+	for _, item := range items[:min(len(items), longList)] {
+		room += cost(len(item))
 	}
-	o.Items = nil
+	o.reserve(room)
+}
+
+// chunk moves the items of a short list to chunks.
+func (o *Object) chunk() {
+	l := &chunks{}
+	for i, item := range o.AllItems() {
+		l.insert(i, item)
+	}
+	o.Str, o.body = nil, &body{limits: o.body.limits, list: l}
 }
 
 // Item returns item i of a list. Callers may keep the items of a list, but must not write to them.
 func (o *Object) Item(i int) []byte {
-	if l := o.chunked(); l != nil {
+	if l := o.body.list; l != nil {
 		c, at := l.find(i)
 		return c.item(at)
 	}
-	return o.Items[i]
+	return o.page().item(i)
 }
 
 // Walk yields n items of a list with their indexes, starting at item first. The step is 1 or -1.
 func (o *Object) Walk(first, n, step int) iter.Seq2[int, []byte] {
 	return func(yield func(int, []byte) bool) {
-		if l := o.chunked(); l != nil {
+		if l := o.body.list; l != nil {
 			l.walk(first, n, step, yield)
 			return
 		}
 		for i := first; i != first+n*step; i += step {
-			if !yield(i, o.Items[i]) {
+			if !yield(i, o.page().item(i)) {
 				return
 			}
 		}
@@ -95,36 +84,24 @@ func (o *Object) Slice(from, to int) [][]byte {
 
 // Insert adds a copy of item before item i of a list.
 func (o *Object) Insert(i int, item []byte) {
-	o.list().count(1, item)
-	if l := o.chunked(); l != nil {
-		l.insert(i, item)
-		return
+	if o.body.list == nil {
+		if p := o.page(); p.len() < longList && p.makeRoom(cost(len(item)), chunkBytes) {
+			p.insert(i, item)
+			return
+		}
+		o.chunk()
 	}
-	o.Items = slices.Insert(o.Items, i, bytes.Clone(item))
-	o.chunkIfLong()
+	o.body.list.insert(i, item)
 }
 
 // delete removes item i of a list and returns it.
-func (o *Object) delete(i int) (item []byte) {
-	switch l := o.chunked(); {
-	case l != nil:
-		item = l.delete(i)
-	case i == 0:
-		item, o.Items[0] = o.Items[0], nil
-		o.Items = o.Items[1:]
-	default:
-		item = o.Items[i]
-		o.Items = slices.Delete(o.Items, i, i+1)
+func (o *Object) delete(i int) []byte {
+	if l := o.body.list; l != nil {
+		return l.delete(i)
 	}
-	o.list().count(-1, item)
+	item := o.page().item(i)
+	o.page().delete(i)
 	return item
-}
-
-// count updates the list's size for n more items like this one.
-func (r *listState) count(n int, item []byte) {
-	if r.size > 0 {
-		r.size += n * listpack.Size(item)
-	}
 }
 
 // PushHead adds a copy of item at the head of a list.
@@ -147,25 +124,10 @@ func (o *Object) Replace(i int, item []byte) {
 
 // Remove deletes up to most items that equal item, nearest to one end first, and returns how many.
 func (o *Object) Remove(item []byte, most int, fromTail bool) (removed int) {
-	if l := o.chunked(); l != nil {
-		removed = l.remove(item, most, fromTail)
-	} else {
-		if fromTail {
-			slices.Reverse(o.Items)
-		}
-		o.Items = slices.DeleteFunc(o.Items, func(it []byte) bool {
-			if removed == most || !bytes.Equal(it, item) {
-				return false
-			}
-			removed++
-			return true
-		})
-		if fromTail {
-			slices.Reverse(o.Items)
-		}
+	if l := o.body.list; l != nil {
+		return l.remove(item, most, fromTail)
 	}
-	o.list().count(-removed, item)
-	return removed
+	return o.page().remove(item, most, fromTail)
 }
 
 // Trim removes the given numbers of items from the head and the tail. The list must have that many.
@@ -180,44 +142,46 @@ func (o *Object) Trim(head, tail int) {
 
 // Grow converts a list's encoding, if necessary, before items are added. Mirrors t_list.c:listTypeTryConvertListpack.
 func (o *Object) Grow(items ...[]byte) {
-	if o.list().quick {
+	if o.form == table {
 		return
 	}
+	o.reserveItems(items)
 	size := o.packedSize()
 	for _, it := range items {
 		size += len(it)
 	}
-	bytes, most := o.list().limits.list()
-	o.list().quick = size > bytes || o.Len()+len(items) > most
-	o.list().compressed = o.list().limits.CompressLists
+	if bytes, most := o.body.limits.list(); size > bytes || o.Len()+len(items) > most {
+		o.form = table
+	}
+	o.compressed = o.body.limits.CompressLists
 }
 
 // Compressed reports whether Redis would compress the inner nodes of a quicklist.
-func (o *Object) Compressed() bool { return o.list().compressed }
+func (o *Object) Compressed() bool { return o.compressed }
 
 // Shrunk must be called after a list has lost items, since it may now fit one listpack. Mirrors t_list.c:listTypeTryConvertQuicklist,
 // except for short lists that Redis still holds in several listpacks.
 func (o *Object) Shrunk() {
-	if l := o.chunked(); l != nil && l.len <= longList/4 {
-		o.Items = o.Slice(0, l.len)
-		cloneEach(o.Items) // so that they do not keep whole chunks alive
-		o.listState.chunks = nil
+	if l := o.body.list; l != nil && l.len <= longList/4 && l.packed <= chunkBytes/2 {
+		o.setItems(o.Slice(0, l.len))
 	}
-	if o.list().quick {
-		bytes, most := o.list().limits.list()
-		o.list().quick = o.packedSize() > bytes/2 || o.Len() > most/2
+	if o.form == table {
+		if bytes, most := o.body.limits.list(); o.packedSize() <= bytes/2 && o.Len() <= most/2 {
+			o.form = packed
+		}
 	}
 }
 
 // packedSize returns the size of the list as a single listpack, in bytes.
 func (o *Object) packedSize() int {
-	if o.list().size == 0 {
-		o.list().size = 7
-		for _, it := range o.AllItems() {
-			o.list().size += listpack.Size(it)
-		}
+	if l := o.body.list; l != nil {
+		return packedHead + l.packed
 	}
-	return o.list().size
+	size := packedHead
+	for _, it := range o.AllItems() {
+		size += listpack.Size(it)
+	}
+	return size
 }
 
 // safeNode is the byte limit of a list's listpack when list-max-listpack-size counts items (SIZE_SAFETY_LIMIT).

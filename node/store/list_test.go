@@ -7,21 +7,20 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/node/listpack"
 )
 
 // A list behaves like a plain slice and knows its size, wherever it keeps its items.
 func TestListEdits(t *testing.T) {
 	longtest.Slow(t)
-	t.Run("slice", func(t *testing.T) { editList(t, false, 0, 1, 2, 3) })
-	t.Run("small items", func(t *testing.T) { editList(t, true, 0, 1, 2, 3) })
-	t.Run("medium items", func(t *testing.T) { editList(t, true, 0, 30, 100, 1000) })
-	t.Run("large items", func(t *testing.T) { editList(t, true, 0, 1, chunkBytes, chunkBytes+1, 1<<16) })
+	t.Run("small items", func(t *testing.T) { editList(t, 0, 1, 2, 3) })
+	t.Run("medium items", func(t *testing.T) { editList(t, 0, 30, 100, 1000) })
+	t.Run("large items", func(t *testing.T) { editList(t, 0, 1, chunkBytes, chunkBytes+1, 1<<16) })
 }
 
-func editList(t *testing.T, chunked bool, sizes ...int) {
+func editList(t *testing.T, sizes ...int) {
 	r := rand.New(rand.NewPCG(1, 1))
 	db := New()
-	db.Limits.ChunkLists = chunked
 	o, other := db.NewList(), db.NewList()
 	var want, wantOther [][]byte
 	for step := range 10_000 {
@@ -48,7 +47,7 @@ func editList(t *testing.T, chunked bool, sizes ...int) {
 				t.Fatalf("step %d: removed %d, want %d", step, got, n-len(want))
 			}
 		case op < 96:
-			other, wantOther = o.fork(), slices.Clone(want)
+			other, wantOther = o.Clone(), slices.Clone(want)
 		case op < 99:
 			o, want, other, wantOther = other, wantOther, o, want
 		case n > 3*chunkItems || o.packedSize() > 1<<20:
@@ -58,11 +57,7 @@ func editList(t *testing.T, chunked bool, sizes ...int) {
 			want = want[head : n-tail]
 		}
 		o.Shrunk()
-		got := o.Items
-		if chunked {
-			got = o.Slice(0, o.Len())
-		}
-		if !slices.EqualFunc(got, want, bytes.Equal) {
+		if got := o.Slice(0, o.Len()); !slices.EqualFunc(got, want, bytes.Equal) {
 			t.Fatalf("step %d: %.4q, want %.4q", step, got, want)
 		}
 		for i, it := range o.Walk(len(want)-1, len(want), -1) {
@@ -70,7 +65,11 @@ func editList(t *testing.T, chunked bool, sizes ...int) {
 				t.Fatalf("step %d: walking backwards, item %d is %.4q, want %.4q", step, i, it, want[i])
 			}
 		}
-		if got, size := o.packedSize(), NewItems(want).packedSize(); got != size {
+		size := packedHead
+		for _, it := range want {
+			size += listpack.Size(it)
+		}
+		if got := o.packedSize(); got != size {
 			t.Fatalf("step %d: %d bytes, want %d", step, got, size)
 		}
 	}
@@ -81,7 +80,6 @@ func TestChunksStayCompact(t *testing.T) {
 	const items, size = 2000, 40
 	r := rand.New(rand.NewPCG(1, 1))
 	db := New()
-	db.Limits.ChunkLists = true
 	o, item := db.NewList(), make([]byte, size)
 	for range items {
 		o.PushTail(item)
@@ -90,8 +88,8 @@ func TestChunksStayCompact(t *testing.T) {
 		o.Replace(r.IntN(items), item)
 	}
 	held := 0
-	for c := o.chunked().head; c != nil; c = c.next {
-		held += len(c.data)
+	for c := o.body.list.head; c != nil; c = c.next {
+		held += len(c.page)
 	}
 	if held > 3*items*size {
 		t.Errorf("%d bytes of items hold %d", items*size, held)

@@ -45,7 +45,11 @@ func (db *DB) Any(r func(n int) int) *Object {
 		return nil
 	}
 	i := r(db.size)
-	s := db.used.Next(0)
+	group := 0
+	for ; i >= db.groupSizes[group]; group++ {
+		i -= db.groupSizes[group]
+	}
+	s := db.used.Next(group * slotGroup)
 	for ; i >= db.slots[s].size; s = db.used.Next(s + 1) {
 		i -= db.slots[s].size
 	}

@@ -28,19 +28,19 @@ func (db *DB) Scan(cursor uint64, count int) (next uint64, objects []*Object) {
 // the end. A collection that is not a hash table is yielded all at once. An element that exists from the first call to the last is yielded
 // at least once: the scan runs backward, and a deletion only moves the last element to an earlier position.
 func (o *Object) ScanElements(cursor uint64, count int, f func(name string, val []byte, score float64)) uint64 {
+	field := func(name string, val []byte) { f(name, val, 0) }
 	switch {
-	case o.Kind == SortedSet && o.ZSet.large:
-		return backwards(cursor, count, len(o.ZSet.members), func(i int) { f(o.ZSet.members[i].Member, nil, o.ZSet.members[i].Score) })
+	case o.Kind == SortedSet && o.form == table:
+		members := o.body.zset.members
+		return backwards(cursor, count, len(members), func(i int) { f(members[i].Member, nil, members[i].Score) })
 	case o.Kind == SortedSet:
-		for _, m := range o.ZSet.All() {
+		for m := range o.ZSet().Range(0, o.Len()) {
 			f(m.Member, nil, m.Score)
 		}
-	case o.Dict.form == table:
-		return backwards(cursor, count, len(o.Dict.names), func(i int) { f(o.Dict.names[i], o.Dict.vals[i], 0) })
+	case o.form == table:
+		return backwards(cursor, count, o.Len(), func(i int) { field(o.Dict().At(i)) })
 	default:
-		for i, n := range o.Dict.names {
-			f(n, o.Dict.vals[i], 0)
-		}
+		o.Dict().All(field)
 	}
 	return 0
 }

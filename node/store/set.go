@@ -3,33 +3,35 @@ package store
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // NewSet returns an empty set, encoded for member and a total of about size members. Mirrors t_set.c:setTypeCreate.
 func (db *DB) NewSet(member []byte, size int) *Object {
-	d := &Dict{limits: db.Limits}
+	d := &Dict{Kind: Set, body: db.small}
 	_, isInt := resp.ParseInt(member)
 	switch {
-	case isInt && size <= d.limits.IntsetEntries:
+	case isInt && size <= d.body.limits.IntsetEntries:
 		d.form = ints
-	case size <= d.limits.SetEntries:
+	case size <= d.body.limits.SetEntries:
 		d.form = packed
 	default:
 		d.convertToTable()
 	}
-	return &Object{Kind: Set, Dict: d}
+	d.Object().reserve(size * cost(pairSize(len(member), 0)))
+	return d.Object()
 }
 
 // NewMembers returns an empty set for the result of a set operation. It stays an intset as long as it can.
 func (db *DB) NewMembers() *Object {
-	return &Object{Kind: Set, Dict: &Dict{limits: db.Limits, form: ints}}
+	return &Object{Kind: Set, form: ints, body: db.small}
 }
 
 // Expect converts a set's encoding, if necessary, before size members are added. Mirrors t_set.c:setTypeMaybeConvert.
 func (d *Dict) Expect(size int) {
-	if d.form == packed && size > d.limits.SetEntries || d.form == ints && size > d.limits.IntsetEntries {
+	if d.form == packed && size > d.body.limits.SetEntries || d.form == ints && size > d.body.limits.IntsetEntries {
 		d.convertToTable()
 	}
 }
@@ -40,7 +42,7 @@ func (d *Dict) search(member []byte) (int, bool) {
 	if !ok {
 		return 0, false
 	}
-	return slices.BinarySearchFunc(d.names, n, func(name string, n int64) int { return cmp.Compare(number(name), n) })
+	return sort.Find(d.Len(), func(i int) int { return cmp.Compare(n, number(d.name(i))) })
 }
 
 // number returns the value of an intset member.
@@ -57,39 +59,41 @@ func (d *Dict) Add(member []byte) bool {
 			if there {
 				return false
 			}
-			d.insert(at, string(member), nil)
-			if len(d.names) > d.limits.IntsetEntries {
+			d.insert(at, member, nil)
+			if d.Len() > d.body.limits.IntsetEntries {
 				d.convertToTable()
 			}
 			return true
 		}
 		d.form = packed
-		if d.longest() > d.limits.SetValue {
+		if d.longest() > d.body.limits.SetValue {
 			d.convertToTable()
 		}
 	}
 	if d.find(member) >= 0 {
 		return false
 	}
-	if len(d.names) >= d.limits.SetEntries || len(member) > d.limits.SetValue {
+	if d.Len() >= d.body.limits.SetEntries || len(member) > d.body.limits.SetValue {
 		d.convertToTable()
 	}
-	d.insert(len(d.names), string(member), nil)
+	d.insert(d.Len(), member, nil)
 	return true
 }
 
 // Pack converts a set of integers to an intset, if it fits. Mirrors t_set.c:maybeConvertToIntset.
 func (d *Dict) Pack() {
-	if d.form == ints || len(d.names) > d.limits.IntsetEntries || !d.allInts() {
+	if d.form == ints || d.Len() > d.body.limits.IntsetEntries || !d.allInts() {
 		return
 	}
-	d.form, d.index = ints, nil
-	slices.SortFunc(d.names, func(a, b string) int { return cmp.Compare(number(a), number(b)) })
+	w := d.widen()
+	d.form, w.index = ints, nil
+	slices.SortFunc(w.names, func(a, b string) int { return cmp.Compare(number(a), number(b)) })
+	d.narrow()
 }
 
 func (d *Dict) allInts() bool {
-	for _, n := range d.names {
-		if _, ok := resp.ParseInt([]byte(n)); !ok {
+	for i := range d.Len() {
+		if _, ok := resp.ParseInt([]byte(d.name(i))); !ok {
 			return false
 		}
 	}
@@ -99,8 +103,6 @@ func (d *Dict) allInts() bool {
 // longest is the length of the longest name or value, in bytes.
 func (d *Dict) longest() int {
 	n := 0
-	for i, name := range d.names {
-		n = max(n, len(name), len(d.vals[i]))
-	}
+	d.All(func(name string, val []byte) { n = max(n, len(name), len(val)) })
 	return n
 }

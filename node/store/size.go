@@ -30,11 +30,11 @@ func (o *Object) Bytes() int64 {
 	case List:
 		value = o.listBytes()
 	case Set, Hash:
-		value = o.Dict.bytes(o.Kind == Hash)
+		value = o.Dict().bytes()
 	case SortedSet:
-		value = o.ZSet.bytes()
+		value = o.ZSet().bytes()
 	case Stream:
-		value = int(o.Stream.Bytes())
+		value = int(o.Stream().Bytes())
 	}
 	return int64(allocated(n) + value)
 }
@@ -68,13 +68,13 @@ const packedHead = 7 // a listpack's header and terminator
 
 func (o *Object) listBytes() int {
 	size := o.packedSize()
-	if !o.list().quick {
+	if o.form != table {
 		return size
 	}
 	const quicklist, node = 48, 48
 	limit, most := DefaultLimits.list()
-	if o.list().limits != nil {
-		limit, most = o.list().limits.list()
+	if o.body.limits != nil {
+		limit, most = o.body.limits.list()
 	}
 	nodes := max((size+limit-1)/limit, (o.Len()+most-1)/most, 1)
 	return quicklist + nodes*(node+packedHead) + size - packedHead
@@ -90,36 +90,38 @@ func tableBytes(entries int) int {
 	return dict + entries*entry + buckets*bucket
 }
 
-func (d *Dict) bytes(isHash bool) int {
+// entryBytes returns what the name and the value of a hash table's entry take.
+func (d *Dict) entryBytes(name string, val []byte) int {
+	if d.Kind == Hash {
+		return textBytes(len(name)) + textBytes(len(val)) + 2
+	}
+	return textBytes(len(name))
+}
+
+func (d *Dict) bytes() int {
 	const timed = 24 // the extra header of a listpack whose fields can expire
 	switch d.form {
 	case ints:
 		width := 2
-		for _, name := range d.names[:min(1, len(d.names))] {
-			width = max(width, intBytes(number(name)), intBytes(number(d.names[len(d.names)-1])))
+		if d.Len() > 0 {
+			width = max(intBytes(number(d.name(0))), intBytes(number(d.name(d.Len()-1))))
 		}
-		return 8 + width*len(d.names)
+		return 8 + width*d.Len()
 	case table:
-		n := tableBytes(len(d.names))
-		for i, name := range d.names {
-			n += textBytes(len(name))
-			if isHash {
-				n += textBytes(len(d.vals[i])) + 2
-			}
-		}
-		return n
+		return tableBytes(d.Len()) + d.body.dict.entryBytes
 	}
 	n := packedHead
-	if d.times != nil {
+	if d.timed() {
 		n += timed
 	}
-	for i, name := range d.names {
+	for i := range d.Len() {
+		name, val := d.At(i)
 		n += listpack.Size([]byte(name))
-		if isHash {
-			n += listpack.Size(d.vals[i])
+		if d.Kind == Hash {
+			n += listpack.Size(val)
 		}
-		if d.times != nil {
-			n += listpack.Size(strconv.AppendInt(nil, d.times[i], 10))
+		if d.timed() {
+			n += listpack.Size(strconv.AppendInt(nil, d.TimeAt(i), 10))
 		}
 	}
 	return n
@@ -139,17 +141,19 @@ func intBytes(n int64) int {
 func (z *ZSet) bytes() int {
 	if z.Packed() {
 		n := packedHead
-		for _, m := range z.members {
+		for m := range z.Range(0, z.Len()) {
 			n += listpack.Size([]byte(m.Member)) + listpack.Size(resp.FormatDouble(nil, m.Score))
 		}
 		return n
 	}
-	const skiplist, node, level = 728, 32, 5 // a node has 4/3 levels on average
-	n := skiplist + tableBytes(len(z.members))
-	for _, m := range z.members {
-		n += allocated(node+textBytes(len(m.Member))+1) + level
-	}
-	return n
+	const skiplist = 728
+	return skiplist + tableBytes(z.Len()) + z.body.zset.nodeBytes
+}
+
+// nodeBytes returns the size of a member's node in a skiplist.
+func nodeBytes(member string) int {
+	const node, level = 32, 5 // a node has 4/3 levels on average
+	return allocated(node+textBytes(len(member))+1) + level
 }
 
 // BytesInSlot returns the memory that a slot's keys take in Redis; see [Object.Bytes].

@@ -13,7 +13,7 @@ func TestBytes(t *testing.T) {
 		return func(db *DB) *Object {
 			o := db.NewSet([]byte(members[0]), len(members))
 			for _, m := range members {
-				o.Dict.Add([]byte(m))
+				o.Dict().Add([]byte(m))
 			}
 			return o
 		}

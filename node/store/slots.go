@@ -60,7 +60,7 @@ func (db *DB) ClearSlot(s uint16) int {
 	}
 	db.slots[s] = nil
 	db.used.Remove(s)
-	db.size -= keys.size
+	db.count(s, -keys.size)
 	return keys.size
 }
 
@@ -74,24 +74,6 @@ func (db *DB) SomeKeys(s uint16, max int) []string {
 		keys = append(keys, o.key)
 	}
 	return keys
-}
-
-// Len returns the number of elements in a value, or 1 for a string.
-func (o *Object) Len() int {
-	switch o.Kind {
-	case List:
-		if l := o.chunked(); l != nil {
-			return l.len
-		}
-		return len(o.Items)
-	case Set, Hash:
-		return o.Dict.Len()
-	case SortedSet:
-		return o.ZSet.Len()
-	case Stream:
-		return int(o.Stream.Length)
-	}
-	return 1
 }
 
 // ExpireDueExcept is like [DB.ExpireDue], but skips the keys in the given slots.

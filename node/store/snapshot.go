@@ -102,7 +102,7 @@ func (db *DB) Change(key []byte) {
 	if o == nil || o.age == db.age || !db.shared(of) {
 		return
 	}
-	c, used := o.fork(), o.used
+	c, used := o.Clone(), o.used
 	db.Put(key, c, o.expire)
 	c.used = used
 }

@@ -12,65 +12,8 @@ import (
 
 	"github.com/tidwall/btree"
 
-	"github.com/slotdiff/slotdiff/node/stream"
 	"github.com/slotdiff/slotdiff/slot"
 )
-
-// Kind is the type of a value.
-type Kind uint8
-
-// The kinds of values that the node supports.
-const (
-	String Kind = iota
-	List
-	Set
-	Hash
-	SortedSet
-	Stream
-)
-
-// String returns the name that TYPE reports.
-func (k Kind) String() string {
-	return [...]string{"string", "list", "set", "hash", "zset", "stream"}[k]
-}
-
-// Encoding records how a string was produced, which affects its OBJECT ENCODING.
-type Encoding uint8
-
-// The encodings.
-const (
-	Natural Encoding = iota // int if it is an integer, else embstr or raw by its length
-	NotInt                  // made by INCRBYFLOAT, which never yields int
-	Raw                     // changed in place
-)
-
-// Object is a value. Only the field for its kind is used. The DB's owner may modify it in place between calls, but must not keep it across
-// commands.
-type Object struct {
-	Items     [][]byte   // List, head first; but see [Limits.ChunkLists]
-	listState *listState // the rest of a list's state; see list
-	Dict      *Dict      // Set (values are nil) and Hash
-	ZSet      *ZSet      // SortedSet
-	Stream    *stream.Stream
-	age       uint64 // the DB's age when the object was stored
-
-	Kind Kind
-	// Encoding narrows what OBJECT ENCODING may call a string.
-	Encoding Encoding
-	bin      uint8 // its histogram bin in the census
-	used     used  // see [Access]
-	expire   int64 // zero means never
-	key      string
-	Str      []byte
-}
-
-// Key returns the name under which the object is stored.
-func (o *Object) Key() string { return o.key }
-
-// Expire returns the key's expiry time, or 0 if it has none.
-func (o *Object) Expire() int64 { return o.expire }
-
-func (o *Object) expired(now int64) bool { return o.expire != 0 && now > o.expire }
 
 // DB is the keyspace. The zero DB is not usable; use New.
 type DB struct {
@@ -82,14 +25,16 @@ type DB struct {
 	ShowExpired bool
 	// OnExpire, if set, is called for every key that a lookup or ExpireDue deletes.
 	OnExpire func(key string)
-	// Limits decides how values are encoded from now on.
+	// Limits decides how values are encoded from now on. Change its fields, not the pointer.
 	Limits *Limits
 	// Access controls LRU and LFU tracking.
 	Access Access
 
+	small      *body              // the body of every small collection
 	slots      [slot.Count]*index // nil for an empty slot
 	used       slot.Set
 	size       int
+	groupSizes [slot.Count / slotGroup]int // the number of keys in each group of slots
 	expires    *btree.BTreeG[*Object]
 	fields     *btree.BTreeG[*Object] // hashes, by their next check for expired fields
 	idempotent map[string]struct{}    // the keys of streams that track idempotent IDs
@@ -99,7 +44,7 @@ type DB struct {
 	prefetchSink int // a sink that keeps prefetches from being optimized away
 
 	snapshots []*Snapshot // the open ones
-	age       uint64      // the number of snapshots taken so far
+	age       uint32      // the number of snapshots taken so far
 
 	sizeHint struct { // the pending size hint for a slot's table
 		slot uint16
@@ -112,11 +57,12 @@ func New() *DB {
 	limits := DefaultLimits
 	return &DB{
 		Limits: &limits,
+		small:  &body{limits: &limits},
 		expires: btree.NewBTreeGOptions(func(a, b *Object) bool {
 			return a.expire < b.expire || a.expire == b.expire && a.key < b.key
 		}, btree.Options{NoLocks: true}),
 		fields: btree.NewBTreeGOptions(func(a, b *Object) bool {
-			return a.Dict.nextCheck < b.Dict.nextCheck || a.Dict.nextCheck == b.Dict.nextCheck && a.key < b.key
+			return a.NextField() < b.NextField() || a.NextField() == b.NextField() && a.key < b.key
 		}, btree.Options{NoLocks: true}),
 		idempotent: map[string]struct{}{},
 		seed:       maphash.MakeSeed(),
@@ -198,6 +144,9 @@ func (db *DB) Put(key []byte, o *Object, expire int64) {
 	if o.isLoose() {
 		o.settle(db.Limits)
 	}
+	if o.isSmall() {
+		o.body = db.small
+	}
 	o.used = db.fresh()
 	if old != nil {
 		db.unlist(old)
@@ -205,7 +154,7 @@ func (db *DB) Put(key []byte, o *Object, expire int64) {
 			o.used = old.used
 		}
 	} else {
-		db.size++
+		db.count(s, 1)
 	}
 	o.expire, o.age = expire, db.age
 	x.put(hash, o)
@@ -213,7 +162,7 @@ func (db *DB) Put(key []byte, o *Object, expire int64) {
 	if expire != 0 {
 		db.expires.Set(o)
 	}
-	if o.Stream != nil && o.Stream.Producers != nil {
+	if o.Kind == Stream && o.Stream().Producers != nil {
 		db.Name(o.key)
 	}
 	if o.Kind == Hash {
@@ -265,7 +214,16 @@ func (db *DB) remove(o *Object) {
 		db.used.Remove(s)
 	}
 	db.unlist(o)
-	db.size--
+	db.count(s, -1)
+}
+
+// slotGroup is the number of consecutive slots whose keys are counted together, so that a random key is found without visiting every slot.
+const slotGroup = 128
+
+// count notes that a slot has n more keys.
+func (db *DB) count(s uint16, n int) {
+	db.size += n
+	db.groupSizes[s/slotGroup] += n
 }
 
 // Flush removes all keys.
@@ -279,6 +237,7 @@ func (db *DB) Flush() {
 	db.slots = [slot.Count]*index{}
 	db.used = slot.Set{}
 	db.size, db.census = 0, census{}
+	clear(db.groupSizes[:])
 	db.expires.Clear()
 	db.fields.Clear()
 }

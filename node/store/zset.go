@@ -1,9 +1,12 @@
 package store
 
 import (
+	"encoding/binary"
 	"iter"
-
-	"github.com/tidwall/btree"
+	"math"
+	"math/bits"
+	"slices"
+	"sort"
 )
 
 // Scored is a member of a sorted set.
@@ -12,124 +15,172 @@ type Scored struct {
 	Score  float64 // never NaN
 }
 
-// ZSet is a sorted set: members in the order of their scores, those of equal
-// score in the order of their bytes. The zero ZSet is not usable; use NewZSet.
-type ZSet struct {
-	limits       *Limits // nil until it is in a keyspace
-	large        bool    // Redis would use a skiplist; set once the listpack limits have been exceeded
-	undecided    bool    // see Undecided
-	loadedPacked bool    // see [Object.AsListpack]
-	members      []Scored
-	index        map[string]int // each member's position
-	order        *btree.BTreeG[Scored]
+func (a Scored) before(b Scored) bool {
+	return a.Score < b.Score || a.Score == b.Score && a.Member < b.Member
 }
 
-// NewZSet returns an empty sorted set.
-func NewZSet() *ZSet {
-	return &ZSet{
-		index: map[string]int{},
-		order: btree.NewBTreeGOptions(func(a, b Scored) bool {
-			return a.Score < b.Score || a.Score == b.Score && a.Member < b.Member
-		}, btree.Options{NoLocks: true}),
-	}
-}
+// ZSet is a sorted set: members in the order of their scores, those of equal score in the order of their bytes.
+//
+// Its members are in a page, in that order, unless it is a skiplist, is being loaded, or is too large for one.
+type ZSet Object
 
 // NewSortedSet returns an empty sorted set, encoded for about size members of which the first has the given length. Mirrors
 // t_zset.c:zsetTypeCreate.
 func (db *DB) NewSortedSet(size, length int) *Object {
-	z := NewZSet()
-	z.limits = db.Limits
-	z.large = size > z.limits.ZSetEntries || length > z.limits.ZSetValue
-	return &Object{Kind: SortedSet, ZSet: z}
+	const usualScore = 2 // the bytes of a small integer
+	z := &ZSet{Kind: SortedSet, form: packed, body: db.small}
+	if size > db.Limits.ZSetEntries || length > db.Limits.ZSetValue {
+		z.convertToSkiplist()
+	}
+	z.Object().reserve(size * cost(pairSize(length, usualScore)))
+	return z.Object()
 }
+
+// NewLarge returns an empty skiplist that is in no keyspace, such as Redis builds the result of a set operation in.
+func NewLarge() *ZSet { return &ZSet{Kind: SortedSet, form: table, body: &body{zset: newWideZSet()}} }
+
+// Object returns the value that z is.
+func (z *ZSet) Object() *Object { return (*Object)(z) }
+
+func (z *ZSet) page() *page { return z.Object().page() }
 
 // Expect converts the encoding, if necessary, before size members are added. Mirrors t_zset.c:zsetTypeMaybeConvert.
-func (z *ZSet) Expect(size int) { z.large = z.large || size > z.limits.ZSetEntries }
-
-// NewLarge is NewZSet for the result of a set operation, which Redis builds outside of a listpack.
-func NewLarge() *ZSet {
-	z := NewZSet()
-	z.large = true
-	return z
+func (z *ZSet) Expect(size int) {
+	if size > z.body.limits.ZSetEntries {
+		z.convertToSkiplist()
+	}
 }
 
-// Undecided marks a loaded set as a listpack if it fits the limits of the keyspace that it is later stored in.
+// Undecided marks a set of [NewLarge] as a listpack if it fits the limits of the keyspace that it is later stored in.
 func (z *ZSet) Undecided() *ZSet {
 	z.undecided = true
 	return z
 }
 
-// StoredBy returns z as it is after being stored: a listpack if it fits the limits. Mirrors t_zset.c:zsetConvertToListpackIfNeeded.
-func (z *ZSet) StoredBy(l *Limits) *ZSet {
-	out := NewZSet()
-	out.limits, out.large = l, z.Len() > l.ZSetEntries || z.longest() > l.ZSetValue
-	for _, m := range z.All() {
-		out.Set(m.Member, m.Score)
-	}
-	return out
+// Unpack converts to a skiplist permanently, as Redis does with a set that SORT reads (sort.c:sortCommandGeneric).
+func (z *ZSet) Unpack() { z.convertToSkiplist() }
+
+func (z *ZSet) convertToSkiplist() {
+	z.form = table
+	z.widen()
 }
 
-// Unpack converts to a skiplist permanently, as Redis does with a set that SORT reads (sort.c:sortCommandGeneric).
-func (z *ZSet) Unpack() { z.large = true }
-
 // Packed reports whether the set is in a listpack.
-func (z *ZSet) Packed() bool { return !z.large }
+func (z *ZSet) Packed() bool { return z.form != table }
+
+// widen moves the members out of their page, if they are in one.
+func (z *ZSet) widen() *wideZSet {
+	if z.body.zset == nil {
+		w := newWideZSet()
+		for i := range z.Len() {
+			w.add(z.At(i))
+		}
+		z.Str, z.body = nil, &body{limits: z.body.limits, zset: w}
+	}
+	return z.body.zset
+}
+
+// narrow moves the members into a page, if they fit one.
+func (z *ZSet) narrow() {
+	var buf [8]byte
+	members := z.All()
+	pair := func(i int) (string, []byte) { return members[i].Member, packScore(&buf, members[i].Score) }
+	if p, fits := pageOfPairs(len(members), pair); fits {
+		z.Str, z.body = p, &body{limits: z.body.limits}
+	}
+}
+
+// packScore returns a score as a page holds it: big-endian, without the zeros at the end, of which round numbers have many.
+func packScore(buf *[8]byte, score float64) []byte {
+	n := math.Float64bits(score)
+	binary.BigEndian.PutUint64(buf[:], n)
+	return buf[:len(buf)-bits.TrailingZeros64(n)/8]
+}
+
+func unpackScore(b []byte) float64 {
+	n := uint64(0)
+	for i, c := range b {
+		n |= uint64(c) << (56 - 8*i)
+	}
+	return math.Float64frombits(n)
+}
 
 // Len returns the number of members.
-func (z *ZSet) Len() int { return len(z.members) }
+func (z *ZSet) Len() int {
+	if w := z.body.zset; w != nil {
+		return len(w.members)
+	}
+	return z.page().len()
+}
+
+// find returns the position of a member in the page or the wideZSet, or -1, and its score.
+func (z *ZSet) find(member string) (int, float64) {
+	if w := z.body.zset; w != nil {
+		if i, ok := w.index[member]; ok {
+			return i, w.members[i].Score
+		}
+	} else if i := z.page().findPair(member); i >= 0 {
+		return i, z.At(i).Score
+	}
+	return -1, 0
+}
 
 // Score returns the score of a member.
 func (z *ZSet) Score(member string) (float64, bool) {
-	if i, ok := z.index[member]; ok {
-		return z.members[i].Score, true
-	}
-	return 0, false
+	i, score := z.find(member)
+	return score, i >= 0
 }
 
 // Set gives a member its score and adds it if it is new.
 func (z *ZSet) Set(member string, score float64) {
-	i, ok := z.index[member]
-	if ok && z.members[i].Score == score {
+	i, old := z.find(member)
+	if i >= 0 && old == score {
 		return // even if one of them is -0
 	}
-	if l := z.limits; !ok && l != nil {
-		z.large = z.large || len(member) > l.ZSetValue || len(z.members) >= l.ZSetEntries
+	if l := z.body.limits; i < 0 && l != nil && (len(member) > l.ZSetValue || z.Len() >= l.ZSetEntries) {
+		z.convertToSkiplist()
 	}
-	if score == 0 && !z.large {
+	if score == 0 && z.Packed() {
 		score = 0 // a listpack keeps integral scores as integers, which have no -0 (t_zset.c:zzlInsertAt)
 	}
-	if ok {
-		z.order.Delete(z.members[i])
-		z.members[i].Score = score
-	} else {
-		z.index[member] = len(z.members)
-		z.members = append(z.members, Scored{member, score})
+	switch w := z.body.zset; {
+	case w == nil:
+		if i >= 0 {
+			z.page().delete(i)
+		}
+		z.addToPage(Scored{member, score})
+	case i >= 0:
+		w.move(i, score)
+	default:
+		w.add(Scored{member, score})
 	}
-	z.order.Set(Scored{member, score})
+}
+
+func (z *ZSet) addToPage(m Scored) {
+	var buf [8]byte
+	if !z.page().insertPair(z.Rank(m.before), m.Member, packScore(&buf, m.Score)) {
+		z.widen().add(m)
+	}
 }
 
 // Delete removes a member and reports whether it was there.
 func (z *ZSet) Delete(member string) bool {
-	i, ok := z.index[member]
-	if !ok {
+	i, _ := z.find(member)
+	switch {
+	case i < 0:
 		return false
+	case z.body.zset != nil:
+		z.body.zset.delete(i)
+	default:
+		z.page().delete(i)
 	}
-	z.order.Delete(z.members[i])
-	delete(z.index, member)
-	last := len(z.members) - 1
-	if i < last { // the last member takes its position
-		z.members[i] = z.members[last]
-		z.index[z.members[i].Member] = i
-	}
-	z.members[last] = Scored{}
-	z.members = z.members[:last]
 	return true
 }
 
 // longest is the length of the longest member, in bytes.
 func (z *ZSet) longest() int {
 	n := 0
-	for _, m := range z.members {
+	for m := range z.Range(0, z.Len()) {
 		n = max(n, len(m.Member))
 	}
 	return n
@@ -137,18 +188,30 @@ func (z *ZSet) longest() int {
 
 // At returns the member of a rank, which must be in range.
 func (z *ZSet) At(rank int) Scored {
-	s, _ := z.order.GetAt(rank)
-	return s
+	if w := z.body.zset; w != nil {
+		s, _ := w.order.GetAt(rank)
+		return s
+	}
+	member, score := z.page().pair(rank)
+	return Scored{member, unpackScore(score)}
 }
 
 // All returns the members in order.
-func (z *ZSet) All() []Scored { return z.order.Items() }
+func (z *ZSet) All() []Scored {
+	return slices.AppendSeq(make([]Scored, 0, z.Len()), z.Range(0, z.Len()))
+}
 
 // Range yields the members of the ranks [from, to), which must be in range. The set must not change meanwhile.
 func (z *ZSet) Range(from, to int) iter.Seq[Scored] {
 	return func(yield func(Scored) bool) {
-		if left := to - from; left > 0 {
-			z.order.Ascend(z.At(from), func(s Scored) bool { left--; return yield(s) && left > 0 })
+		if left := to - from; left > 0 && z.body.zset != nil {
+			z.body.zset.order.Ascend(z.At(from), func(s Scored) bool { left--; return yield(s) && left > 0 })
+			return
+		}
+		for i := from; i < to; i++ {
+			if !yield(z.At(i)) {
+				return
+			}
 		}
 	}
 }
@@ -156,13 +219,5 @@ func (z *ZSet) Range(from, to int) iter.Seq[Scored] {
 // Rank returns how many members come before the first one for which reached is
 // true; reached must not turn false again along the order.
 func (z *ZSet) Rank(reached func(s Scored) bool) int {
-	lo, hi := 0, z.Len()
-	for lo < hi {
-		if mid := (lo + hi) / 2; reached(z.At(mid)) {
-			hi = mid
-		} else {
-			lo = mid + 1
-		}
-	}
-	return lo
+	return sort.Search(z.Len(), func(i int) bool { return reached(z.At(i)) })
 }

@@ -68,7 +68,7 @@ func bzpop(ks *Keyspace, c *client.Conn, highest bool) {
 			kind: store.SortedSet, keys: c.Argv[1:last], until: until, none: (*client.Conn).NullArray,
 			take: func(ks *Keyspace, c *client.Conn, k []byte, o *store.Object) {
 				ks.propagation.Replace(strings.ToUpper(zpopName(highest)), k)
-				m := ks.zpopFrom(k, o.ZSet, highest, 1)[0]
+				m := ks.zpopFrom(k, o.ZSet(), highest, 1)[0]
 				c.Array(3)
 				c.Bulk(k)
 				c.Text(m.Member)
@@ -132,7 +132,7 @@ func zmpop(ks *Keyspace, c *client.Conn) {
 	f.kind = store.SortedSet
 	f.take = func(ks *Keyspace, c *client.Conn, k []byte, o *store.Object) {
 		ks.propagation.Replace(strings.ToUpper(zpopName(highest)), k, cstr.FormatInt(min(count, int64(o.Len()))))
-		ms := ks.zpopFrom(k, o.ZSet, highest, count)
+		ms := ks.zpopFrom(k, o.ZSet(), highest, count)
 		c.Array(2)
 		c.Bulk(k)
 		c.Array(len(ms))

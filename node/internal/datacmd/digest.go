@@ -52,18 +52,18 @@ func (d *dataDigest) mixValue(o *store.Object) {
 			d.mix(it)
 		}
 	case store.Set:
-		o.Dict.All(func(member string, _ []byte) { d.add([]byte(member)) })
+		o.Dict().All(func(member string, _ []byte) { d.add([]byte(member)) })
 	case store.Hash:
-		for i := range o.Dict.Len() {
-			field, value := o.Dict.At(i)
-			pair([]byte(field), value, o.Dict.TimeAt(i))
+		for i := range o.Dict().Len() {
+			field, value := o.Dict().At(i)
+			pair([]byte(field), value, o.Dict().TimeAt(i))
 		}
 	case store.SortedSet:
-		for _, m := range o.ZSet.All() {
+		for _, m := range o.ZSet().All() {
 			pair([]byte(m.Member), resp.FormatShort(nil, m.Score), 0)
 		}
 	case store.Stream:
-		for it := o.Stream.Range(stream.ID{}, stream.ID{MS: math.MaxUint64, Seq: math.MaxUint64}, false); it.Next(); {
+		for it := o.Stream().Range(stream.ID{}, stream.ID{MS: math.MaxUint64, Seq: math.MaxUint64}, false); it.Next(); {
 			d.mix(fmt.Appendf(nil, "%d.%d", it.ID.MS, it.ID.Seq))
 			for range it.Fields {
 				field, value := it.Pair()

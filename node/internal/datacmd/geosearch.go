@@ -262,6 +262,6 @@ func (ks *Keyspace) storePlaces(c *client.Conn, found []place, q geoQuery) {
 	if q.search {
 		eventName = "geosearchstore"
 	}
-	ks.storeZSet(c, q.store, z.StoredBy(ks.DB.Limits), eventName)
+	ks.storeZSet(c, q.store, z.Undecided(), eventName)
 	ks.propagation.AddChanges(max(len(found)-1, 0))
 }

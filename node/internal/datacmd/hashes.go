@@ -45,7 +45,7 @@ func hset(ks *Keyspace, c *client.Conn) {
 	if !ok {
 		return
 	}
-	d := h.o.Dict
+	d := h.o.Dict()
 	d.ExpectFields(c.Argv[2:])
 	n := 0
 	for i := 2; i < len(c.Argv); i += 2 {
@@ -69,8 +69,8 @@ func hsetNX(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	h.create()
-	h.o.Dict.ExpectFields(c.Argv[2:])
-	h.o.Dict.SetField(c.Argv[2], c.Argv[3], false)
+	h.o.Dict().ExpectFields(c.Argv[2:])
+	h.o.Dict().SetField(c.Argv[2], c.Argv[3], false)
 	ks.updated(c.Argv[1], 1, event.Hash, "hset")
 	c.Int(1)
 }
@@ -172,7 +172,7 @@ func hincrBy(ks *Keyspace, c *client.Conn) {
 // setSum stores the result of an increment, keeping the field's TTL.
 func (h *hash) setSum(field, value []byte, eventName string) {
 	h.create()
-	h.o.Dict.SetField(field, value, true)
+	h.o.Dict().SetField(field, value, true)
 	h.ks.Modified(h.key)
 	h.ks.Notify(event.Hash, eventName, h.key)
 }

@@ -42,7 +42,7 @@ func (h *hash) get(field []byte, how manner) ([]byte, fieldState) {
 	if h.o == nil {
 		return nil, absent
 	}
-	d, ks := h.o.Dict, h.ks
+	d, ks := h.o.Dict(), h.ks
 	v, ok := d.Get(field)
 	if !ok {
 		return nil, absent
@@ -55,13 +55,13 @@ func (h *hash) get(field []byte, how manner) ([]byte, fieldState) {
 	}
 	ks.DB.Change(h.key)
 	h.o = ks.DB.Held(string(h.key))
-	h.o.Dict.Delete(field)
+	h.o.Dict().Delete(field)
 	ks.propagateFieldExpiry(h.key, field)
 	if how&noEvents == 0 {
 		ks.Notify(event.Hash, "hexpired", h.key)
 	}
 	out := expired
-	if h.o.Dict.Len() == 0 && how&keepHash == 0 {
+	if h.o.Dict().Len() == 0 && how&keepHash == 0 {
 		if how&noEvents == 0 {
 			ks.Notify(event.Generic, "del", h.key)
 		}
@@ -98,13 +98,13 @@ func (ks *Keyspace) fieldExpired(when int64) bool {
 }
 
 // hidden reports whether the field at index i has expired.
-func (h *hash) hidden(i int) bool { return h.ks.fieldExpired(h.o.Dict.TimeAt(i)) }
+func (h *hash) hidden(i int) bool { return h.ks.fieldExpired(h.o.Dict().TimeAt(i)) }
 
 // len counts the unexpired fields.
 func (h *hash) len() int {
-	n := h.o.Dict.Len()
+	n := h.o.Dict().Len()
 	if h.o.NextField() != 0 {
-		for i := range h.o.Dict.Len() {
+		for i := range h.o.Dict().Len() {
 			n -= cstr.BoolInt(h.hidden(i))
 		}
 	}
@@ -113,9 +113,9 @@ func (h *hash) len() int {
 
 // each calls f for the unexpired fields.
 func (h *hash) each(f func(name string, value []byte)) {
-	for i := range h.o.Dict.Len() {
+	for i := range h.o.Dict().Len() {
 		if !h.hidden(i) {
-			f(h.o.Dict.At(i))
+			f(h.o.Dict().At(i))
 		}
 	}
 }
@@ -133,7 +133,7 @@ func (ks *Keyspace) expireFields(o *store.Object, most int) int {
 		ks.propagateFieldExpiry(key, []byte(f))
 	}
 	ks.Notify(event.Hash, "hexpired", key)
-	if o.Dict.Len() == 0 {
+	if o.Dict().Len() == 0 {
 		ks.Notify(event.Generic, "del", key)
 		ks.DB.Delete(key)
 	}

@@ -60,13 +60,13 @@ const (
 )
 
 func (h *hash) timing(when int64, only condition) *timing {
-	h.o.Dict.KeepTimes()
+	h.o.Dict().KeepTimes()
 	return &timing{hash: *h, when: when, only: only, first: store.Never}
 }
 
 // set mirrors t_hash.c:hashTypeSetEx.
 func (t *timing) set(field []byte) int64 {
-	d := t.o.Dict
+	d := t.o.Dict()
 	old, ok := d.Time(field)
 	switch {
 	case !ok:
@@ -100,7 +100,7 @@ func (t *timing) done() { t.ks.DB.FieldsTimed(t.o, t.first) }
 
 // dropEmpty deletes the hash if it has no fields any more.
 func (h *hash) dropEmpty() {
-	if h.o.Dict.Len() == 0 {
+	if h.o.Dict().Len() == 0 {
 		h.ks.DB.Delete(h.key)
 		h.ks.Notify(event.Generic, "del", h.key)
 	}
@@ -237,7 +237,7 @@ func fieldExpiry(o *store.Object, field []byte) (when int64, there bool) {
 	if o == nil {
 		return 0, false
 	}
-	return o.Dict.Time(field)
+	return o.Dict().Time(field)
 }
 
 // httl mirrors t_hash.c:httlGenericCommand. Times count from base.
@@ -286,7 +286,7 @@ func hpersist(ks *Keyspace, c *client.Conn) {
 		case when == 0:
 			c.Int(forever)
 		default:
-			o.Dict.SetTime(f, 0)
+			o.Dict().SetTime(f, 0)
 			changed = true
 			c.Int(fieldChanged)
 		}

@@ -136,7 +136,7 @@ func hsetex(ks *Keyspace, c *client.Conn) {
 			return
 		}
 	}
-	d := h.o.Dict
+	d := h.o.Dict()
 	d.ExpectFields(c.Argv[opt.first:])
 	var t *timing
 	if opt.timed {
@@ -255,7 +255,7 @@ func hgetdel(ks *Keyspace, c *client.Conn) {
 		s := h.reply(c, f, batch)
 		gone += cstr.BoolInt(s == expired)
 		if s == present {
-			h.o.Dict.Delete(f)
+			h.o.Dict().Delete(f)
 			deleted++
 		}
 	}

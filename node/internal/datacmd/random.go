@@ -39,9 +39,9 @@ func (ks *Keyspace) draw(size, count int) []int {
 func pickedBytes(o *store.Object, picks []int, values bool) (n int64) {
 	for _, i := range picks {
 		if o.Kind == store.SortedSet {
-			n += int64(len(o.ZSet.At(i).Member))
+			n += int64(len(o.ZSet().At(i).Member))
 		} else {
-			name, value := o.Dict.At(i)
+			name, value := o.Dict().At(i)
 			n += int64(len(name) + cstr.BoolInt(values)*len(value))
 		}
 	}
@@ -118,14 +118,14 @@ func randomElements(ks *Keyspace, c *client.Conn, kind store.Kind, with string) 
 			c.Array(2)
 		}
 		if kind == store.SortedSet {
-			m := o.ZSet.At(i)
+			m := o.ZSet().At(i)
 			c.Text(m.Member)
 			if values {
 				c.Double(m.Score)
 			}
 			continue
 		}
-		name, value := o.Dict.At(i)
+		name, value := o.Dict().At(i)
 		c.Text(name)
 		if values {
 			c.Bulk(value)
@@ -135,7 +135,7 @@ func randomElements(ks *Keyspace, c *client.Conn, kind store.Kind, with string) 
 
 // withoutGone deletes a hash's expired fields and returns the hash, or nil if it became empty. Mirrors t_hash.c:hashTypeExpireIfNeeded.
 func (ks *Keyspace) withoutGone(key []byte, o *store.Object) *store.Object {
-	if o.Dict.Next() >= ks.now() || ks.DB.KeepExpired || ks.DB.ShowExpired {
+	if o.Dict().Next() >= ks.now() || ks.DB.KeepExpired || ks.DB.ShowExpired {
 		return o
 	}
 	ks.expireFields(o, math.MaxInt)

@@ -107,14 +107,14 @@ func scanElements(ks *Keyspace, c *client.Conn, kind store.Kind) {
 		if kind != store.Hash {
 			return false
 		}
-		when, _ := o.Dict.Time([]byte(name))
+		when, _ := o.Dict().Time([]byte(name))
 		return ks.fieldExpired(when)
 	}
 	var words []string
 	next := o.ScanElements(cursor, opt.count, func(name string, val []byte, score float64) {
 		switch {
 		case !opt.matches(name) || gone(name):
-		case kind == store.SortedSet && o.ZSet.Packed():
+		case kind == store.SortedSet && o.ZSet().Packed():
 			words = append(words, name, string(resp.FormatDouble(nil, score)))
 		case kind == store.SortedSet:
 			words = append(words, name, string(cstr.FormatLongDouble(score)))

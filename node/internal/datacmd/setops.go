@@ -33,29 +33,29 @@ func combineSets(ks *Keyspace, c *client.Conn, keys [][]byte, op setOp, dst []by
 	switch op {
 	case union:
 		for _, d := range src {
-			addAll(out.Dict, d)
+			addAll(out.Dict(), d)
 		}
 	case inter:
 		out = ks.DB.NewSet(nil, 0) // a listpack at first, even if it ends as an intset
 		for name := range commonMembers(src) {
-			out.Dict.Add([]byte(name))
+			out.Dict().Add([]byte(name))
 		}
 	case diff:
 		if src[0] != nil {
 			src[0].All(func(name string, _ []byte) {
 				if !slices.ContainsFunc(src[1:], func(d *store.Dict) bool { return isMember(d, []byte(name)) == 1 }) {
-					out.Dict.Add([]byte(name))
+					out.Dict().Add([]byte(name))
 				}
 			})
 		}
 	}
-	n := out.Dict.Len()
+	n := out.Dict().Len()
 	if dst == nil {
 		c.Set(n)
-		out.Dict.All(func(name string, _ []byte) { c.Text(name) })
+		out.Dict().All(func(name string, _ []byte) { c.Text(name) })
 		return
 	}
-	if out.Dict.Pack(); n == 0 {
+	if out.Dict().Pack(); n == 0 {
 		out = nil
 	}
 	ks.storeResult(dst, out, event.Set, c.Cmd.Name)

@@ -15,7 +15,7 @@ func (ks *Keyspace) set(c *client.Conn, key []byte) (*store.Dict, bool) {
 	if o == nil {
 		return nil, ok
 	}
-	return o.Dict, ok
+	return o.Dict(), ok
 }
 
 // sadd mirrors t_set.c:saddCommand.
@@ -28,11 +28,11 @@ func sadd(ks *Keyspace, c *client.Conn) {
 		o = ks.DB.NewSet(c.Argv[2], len(c.Argv)-2)
 		ks.setKey(c.Argv[1], o, 0)
 	} else {
-		o.Dict.Expect(len(c.Argv) - 2)
+		o.Dict().Expect(len(c.Argv) - 2)
 	}
 	n := 0
 	for _, m := range c.Argv[2:] {
-		n += cstr.BoolInt(o.Dict.Add(m))
+		n += cstr.BoolInt(o.Dict().Add(m))
 	}
 	if n > 0 {
 		ks.updated(c.Argv[1], n, event.Set, "sadd")
@@ -49,9 +49,9 @@ func removeMembers(ks *Keyspace, c *client.Conn, kind store.Kind, class event.Cl
 	n := 0
 	for _, m := range c.Argv[2:] {
 		if kind == store.SortedSet {
-			n += cstr.BoolInt(o.ZSet.Delete(string(m)))
+			n += cstr.BoolInt(o.ZSet().Delete(string(m)))
 		} else {
-			n += cstr.BoolInt(o.Dict.Delete(m))
+			n += cstr.BoolInt(o.Dict().Delete(m))
 		}
 	}
 	if n > 0 {
@@ -91,7 +91,7 @@ func smismember(ks *Keyspace, c *client.Conn) {
 func smembers(ks *Keyspace, c *client.Conn) {
 	if o := ks.readOr(c, store.Set, func(c *client.Conn) { c.Set(0) }); o != nil {
 		c.Set(o.Len())
-		o.Dict.All(func(name string, _ []byte) { c.Text(name) })
+		o.Dict().All(func(name string, _ []byte) { c.Text(name) })
 	}
 }
 
@@ -107,18 +107,18 @@ func smove(ks *Keyspace, c *client.Conn) {
 		c.Err(wrongType)
 		return
 	case src == dst:
-		c.Int(isMember(src.Dict, m))
+		c.Int(isMember(src.Dict(), m))
 		return
-	case !src.Dict.Delete(m):
+	case !src.Dict().Delete(m):
 		c.Int(0)
 		return
 	}
-	ks.afterRemoval(from, src.Dict.Len(), 1, event.Set, "srem")
+	ks.afterRemoval(from, src.Dict().Len(), 1, event.Set, "srem")
 	if dst == nil {
 		dst = ks.DB.NewSet(m, 1)
 		ks.setKey(to, dst, 0)
 	}
-	if dst.Dict.Add(m) {
+	if dst.Dict().Add(m) {
 		ks.updated(to, 1, event.Set, "sadd")
 	}
 	c.Int(1)
@@ -141,23 +141,23 @@ func spop(ks *Keyspace, c *client.Conn) {
 		c.Set(0)
 		return
 	}
-	before := o.Dict.Len()
+	before := o.Dict().Len()
 	take := int(min(count, int64(before)))
 	names := make([]string, 0, take)
 	if take == before {
-		o.Dict.All(func(name string, _ []byte) { names = append(names, name) })
+		o.Dict().All(func(name string, _ []byte) { names = append(names, name) })
 	} else {
 		for _, i := range ks.draw(before, take) {
-			name, _ := o.Dict.At(i)
+			name, _ := o.Dict().At(i)
 			names = append(names, name)
 		}
 	}
 	for _, name := range names {
-		o.Dict.Delete([]byte(name))
+		o.Dict().Delete([]byte(name))
 	}
 	if take > 0 {
 		ks.repeatSpop(c.Argv[1], names, counted && take == before)
-		ks.afterRemoval(c.Argv[1], o.Dict.Len(), take, event.Set, "spop")
+		ks.afterRemoval(c.Argv[1], o.Dict().Len(), take, event.Set, "spop")
 	}
 	if !counted {
 		c.Text(names[0])

@@ -37,10 +37,10 @@ func sortCmd(ks *Keyspace, c *client.Conn, readOnly bool) {
 		c.Err(wrongType)
 		return
 	}
-	if o.Kind == store.SortedSet && o.ZSet.Packed() { // SORT_RO changes the encoding too, which a snapshot may be reading
+	if o.Kind == store.SortedSet && o.ZSet().Packed() { // SORT_RO changes the encoding too, which a snapshot may be reading
 		ks.DB.Change(c.Argv[1])
 		o = ks.DB.Held(o.Key())
-		o.ZSet.Unpack()
+		o.ZSet().Unpack()
 	}
 	if s.keep && o.Kind == store.Set && (s.store != nil || c.Has(client.InScript)) {
 		s.keep, s.alpha, s.by = false, true, nil // a script or STORE needs a deterministic order
@@ -79,9 +79,6 @@ func sortCmd(ks *Keyspace, c *client.Conn, readOnly bool) {
 	}
 	var list *store.Object
 	if len(out) > 0 {
-		for i := range out {
-			out[i] = append([]byte{}, out[i]...)
-		}
 		list = store.NewItems(out)
 	}
 	ks.storeResult(s.store, list, event.List, "sortstore")
@@ -158,11 +155,11 @@ func sortable(o *store.Object, from, to int, reversed bool) (items [][]byte) {
 	switch o.Kind {
 	case store.Set:
 		for i := from; i < to; i++ {
-			name, _ := o.Dict.At(i)
+			name, _ := o.Dict().At(i)
 			items = append(items, []byte(name))
 		}
 	case store.SortedSet:
-		for m := range o.ZSet.Range(from, to) {
+		for m := range o.ZSet().Range(from, to) {
 			items = append(items, []byte(m.Member))
 		}
 	default:

@@ -125,7 +125,7 @@ func (ks *Keyspace) stream(c *client.Conn, key []byte) (s *stream.Stream, ok boo
 	if o == nil {
 		return nil, ok
 	}
-	return o.Stream, ok
+	return o.Stream(), ok
 }
 
 // streamTarget is stream for a write command.
@@ -134,14 +134,14 @@ func (ks *Keyspace) streamTarget(c *client.Conn, key []byte) (s *stream.Stream, 
 	if o == nil {
 		return nil, ok
 	}
-	return o.Stream, ok
+	return o.Stream(), ok
 }
 
 // newStream puts an empty stream under a key.
 func (ks *Keyspace) newStream(key []byte) *stream.Stream {
 	s := &stream.Stream{}
 	s.Duration, s.MaxEntries = ks.Settings.StreamIDMPDuration, ks.Settings.StreamIDMPMaxSize
-	ks.setKey(key, &store.Object{Kind: store.Stream, Stream: s}, 0)
+	ks.setKey(key, store.NewStream(s), 0)
 	return s
 }
 

@@ -37,7 +37,7 @@ func xdel(ks *Keyspace, c *client.Conn) {
 	}
 	n := 0
 	for _, id := range ids {
-		n += cstr.BoolInt(deleteEntry(o.Stream, id))
+		n += cstr.BoolInt(deleteEntry(o.Stream(), id))
 	}
 	ks.deletedEntries(c.Argv[1], n)
 	c.Int(int64(n))

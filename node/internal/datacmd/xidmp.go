@@ -13,7 +13,7 @@ func xcfgSet(ks *Keyspace, c *client.Conn) {
 	if o == nil {
 		return
 	}
-	s, duration, most := o.Stream, int64(-1), int64(-1)
+	s, duration, most := o.Stream(), int64(-1), int64(-1)
 	for i := 2; i < len(c.Argv); i += 2 {
 		to, highest, unit := &duration, int64(86400), "seconds"
 		opt := table.Option(c.Argv[i])

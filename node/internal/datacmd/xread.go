@@ -57,7 +57,7 @@ func xread(ks *Keyspace, c *client.Conn, grouped bool) {
 	c.DeferredAs(header, func() int {
 		for i := range r.sources {
 			if o := ks.lookupRead(r.keys[i]); o != nil {
-				served += cstr.BoolInt(ks.readStream(c, &r, i, o.Stream, &wake))
+				served += cstr.BoolInt(ks.readStream(c, &r, i, o.Stream(), &wake))
 			}
 		}
 		return served

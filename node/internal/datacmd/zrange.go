@@ -210,7 +210,7 @@ func zrange(ks *Keyspace, c *client.Conn, at int, stores bool, t rangeType, reve
 		replyScored(c, out, withScores)
 		return
 	}
-	result := ks.DB.NewSortedSet(len(out)*cstr.BoolInt(t == byRank), 0).ZSet // Redis presizes only for ranks
+	result := ks.DB.NewSortedSet(len(out)*cstr.BoolInt(t == byRank), 0).ZSet() // Redis presizes only for ranks
 	for _, m := range out {
 		result.Set(m.Member, m.Score)
 	}
@@ -236,7 +236,7 @@ func window(from, to int, offset, limit int64, reverse bool) (int, int) {
 func (ks *Keyspace) storeZSet(c *client.Conn, key []byte, z *store.ZSet, eventName string) {
 	var o *store.Object
 	if z.Len() > 0 {
-		o = &store.Object{Kind: store.SortedSet, ZSet: z}
+		o = z.Object()
 	}
 	ks.storeResult(key, o, event.ZSet, eventName)
 	c.Int(int64(z.Len()))
@@ -269,7 +269,7 @@ func zremRange(ks *Keyspace, c *client.Conn, t rangeType) {
 	if o == nil {
 		return
 	}
-	z := o.ZSet
+	z := o.ZSet()
 	from, to := span(z, t, lo, hi, false)
 	for range to - from {
 		z.Delete(z.At(from).Member)

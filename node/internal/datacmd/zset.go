@@ -16,7 +16,7 @@ func (ks *Keyspace) zset(c *client.Conn, key []byte) (z *store.ZSet, ok bool) {
 	if o == nil {
 		return nil, ok
 	}
-	return o.ZSet, ok
+	return o.ZSet(), ok
 }
 
 // zsetTarget is zset for a write command.
@@ -25,7 +25,7 @@ func (ks *Keyspace) zsetTarget(c *client.Conn, key []byte) (z *store.ZSet, ok bo
 	if o == nil {
 		return nil, ok
 	}
-	return o.ZSet, ok
+	return o.ZSet(), ok
 }
 
 const notFloat = "ERR value is not a valid float"
@@ -94,7 +94,7 @@ options:
 	processed, last := false, 0.0
 	if z == nil && !xx {
 		o := ks.DB.NewSortedSet(len(scores), len(pairs[1]))
-		z = o.ZSet
+		z = o.ZSet()
 		ks.setKey(key, o, 0)
 		ks.signalReady(key, o)
 	} else if z != nil {

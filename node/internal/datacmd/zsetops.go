@@ -48,18 +48,18 @@ func (s source) score(member string) (float64, bool) {
 	case s.value == nil:
 		return 0, false
 	case s.value.Kind == store.Set:
-		return 1, isMember(s.value.Dict, []byte(member)) == 1
+		return 1, isMember(s.value.Dict(), []byte(member)) == 1
 	}
-	return s.value.ZSet.Score(member)
+	return s.value.ZSet().Score(member)
 }
 
 func (s source) members(yield func(store.Scored) bool) {
 	if s.value != nil && s.value.Kind == store.SortedSet {
-		s.value.ZSet.Range(0, s.len())(yield)
+		s.value.ZSet().Range(0, s.len())(yield)
 		return
 	}
 	for i := range s.len() {
-		if name, _ := s.value.Dict.At(i); !yield(store.Scored{Member: name, Score: 1}) {
+		if name, _ := s.value.Dict().At(i); !yield(store.Scored{Member: name, Score: 1}) {
 			return
 		}
 	}
@@ -111,7 +111,7 @@ func zcombine(ks *Keyspace, c *client.Conn, op setOp, stores, count bool) {
 	}
 	switch {
 	case stores:
-		ks.storeZSet(c, c.Argv[1], z.StoredBy(ks.DB.Limits), c.Cmd.Name)
+		ks.storeZSet(c, c.Argv[1], z.Undecided(), c.Cmd.Name)
 	case count:
 		c.Int(int64(z.Len()))
 	default:
