@@ -57,6 +57,12 @@ func (n *Node) handleRequest(req Request) Answer {
 		return ok
 	case TakeSlots:
 		return n.handleTakeSlots(r)
+	case Announce:
+		n.later(todoBroadcastPong)
+		return ok
+	case Stopped:
+		n.handleStopped(r)
+		return ok
 	}
 	panic(fmt.Sprintf("cluster: unknown request: %T", req))
 }

@@ -216,6 +216,8 @@ var requests = []Request{
 	Claim{},
 	TakeSlots{},
 	Unfollowed{},
+	Announce{},
+	Stopped{},
 }
 
 func parseRequest(name, args string) (Request, error) {

@@ -23,9 +23,11 @@ import (
 
 // Cluster is a running cluster. Its methods may be called from several goroutines.
 type Cluster struct {
-	dir     string
-	masters int
-	nodes   []*node
+	dir        string
+	masters    int
+	nodes      []*node
+	exits      chan struct{} // signaled when a node ends
+	endReports func()        // ends reportStops; nil if it does not run
 
 	mu     sync.Mutex // serializes Stop, Restart and Close
 	closed bool
@@ -68,7 +70,7 @@ func New(masters, replicas int, directives ...string) (*Cluster, error) {
 		return nil, fmt.Errorf("embedded: %d masters with %d replicas each: want at least one master", masters, replicas)
 	}
 	for try := 1; ; try++ {
-		c := &Cluster{masters: masters}
+		c := &Cluster{masters: masters, exits: make(chan struct{}, 1)}
 		err := c.start(masters*(1+replicas), directives)
 		if err == nil {
 			return c, nil
@@ -113,13 +115,18 @@ func (c *Cluster) start(count int, directives []string) (err error) {
 			return err
 		}
 	}
+	if !c.nodes[0].ownTimeout {
+		var reports context.Context
+		reports, c.endReports = context.WithCancel(context.Background())
+		go c.reportStops(reports)
+	}
 	return nil
 }
 
 // allocate gives every node its id and two distinct ports.
 func (c *Cluster) allocate(count int) error {
 	for range count {
-		n := &node{replicated: count > c.masters, caughtUp: make(chan struct{})}
+		n := &node{replicated: count > c.masters, caughtUp: make(chan struct{}), exits: c.exits}
 		for _, port := range []*int{&n.port, &n.busPort} {
 			l, err := net.Listen("tcp4", "127.0.0.1:0")
 			if err != nil {
@@ -166,8 +173,11 @@ func (c *Cluster) Addrs() []string {
 	return out
 }
 
-// Stop stops the node with the given address. The others are not notified and must detect the failure. A replica takes over only while
-// a majority of the masters is running, so a failover needs at least three.
+// Stop stops the node with the given address. A replica takes over only while a majority of the masters is running, so a failover needs
+// at least three.
+//
+// A master that can be replaced counts as failed after half a second, and its replica takes over within about another second. The others
+// detect any other failure after cluster-node-timeout. If a directive sets that timeout, it applies to all failures.
 func (c *Cluster) Stop(addr string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -234,10 +244,15 @@ func (c *Cluster) Close() error {
 }
 
 func (c *Cluster) end() error {
-	for _, n := range c.nodes {
-		if n.cancel != nil {
-			n.stop()
-		}
+	if c.endReports != nil {
+		c.endReports()
+	}
+	started := slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return n.cancel == nil })
+	for _, n := range started {
+		n.cancel() // all at once, or the remaining nodes would keep dialing the others
+	}
+	for _, n := range started {
+		<-n.done
 	}
 	return os.RemoveAll(c.dir)
 }

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/config"
 	"github.com/slotdiff/slotdiff/node/server"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -30,12 +31,15 @@ type node struct {
 	admin         login  // for the queries of this package
 	replica       login  // for its master
 	timeout       string // cluster-node-timeout, once the node is ready
+	ownTimeout    bool   // the caller has chosen it
 	log           logTail
+	exits         chan<- struct{} // signaled when it ends
 
-	cancel   context.CancelFunc // nil until the node is started
-	caughtUp chan struct{}      // closed when its clock has caught up with real time
-	done     chan struct{}      // closed when it has ended
-	err      error              // the reason; set before done is closed
+	cancel   context.CancelFunc   // nil until the node is started
+	requests chan cluster.Request // to its core
+	caughtUp chan struct{}        // closed when its clock has caught up with real time
+	done     chan struct{}        // closed when it has ended
+	err      error                // the reason; set before done is closed
 }
 
 // writableDelay is slightly more than the time that a new master waits before it serves (CLUSTER_WRITABLE_DELAY, 2 s).
@@ -51,7 +55,7 @@ func (n *node) configure() (*config.Config, error) {
 	if err := cfg.Load(text, nil); err != nil {
 		return nil, err
 	}
-	n.timeout = cfg.Text("cluster-node-timeout")
+	n.timeout, n.ownTimeout = cfg.Text("cluster-node-timeout"), slices.Contains(cfg.Touched(), "cluster-node-timeout")
 	cfg.Force("dir", n.dir)
 	cfg.Force("databases", "1")
 	return cfg, n.chooseLogins(cfg)
@@ -67,9 +71,7 @@ func (n *node) start(conf []byte) error {
 		return err
 	}
 	cfg.Force("cluster-node-timeout", "15000") // while its clock runs fast
-	n.launch(func(ctx context.Context) error {
-		return server.RunAged(ctx, cfg, "", &n.log, writableDelay, func() { close(n.caughtUp) })
-	})
+	n.launch(cfg, writableDelay)
 	return nil
 }
 
@@ -79,7 +81,7 @@ func (n *node) restart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.launch(func(ctx context.Context) error { return server.Run(ctx, cfg, "", &n.log) })
+	n.launch(cfg, 0)
 	err = n.ready(ctx, "INFO persistence", "\nloading:0") // not async_loading
 	if errors.Is(err, errPort) {
 		n.err = nil // the node has not crashed, and the caller may try again
@@ -87,13 +89,27 @@ func (n *node) restart(ctx context.Context) error {
 	return err
 }
 
-func (n *node) launch(run func(context.Context) error) {
+// launch runs the node in a goroutine, with a clock that starts age in the past.
+func (n *node) launch(cfg *config.Config, age time.Duration) {
 	ctx, cancel := context.WithCancel(context.Background())
-	n.cancel, n.done = cancel, make(chan struct{})
+	n.cancel, n.done, n.requests = cancel, make(chan struct{}), make(chan cluster.Request, 1)
+	e := server.Embedding{Age: age, CaughtUp: func() { close(n.caughtUp) }, Requests: n.requests}
 	go func() {
 		defer close(n.done)
-		n.err = run(ctx)
+		n.err = e.Run(ctx, cfg, &n.log)
+		offer(n.exits, struct{}{})
 	}()
+}
+
+// request passes a request to the node's core, unless an earlier one is still waiting. Callers repeat theirs until it has had its effect.
+func (n *node) request(r cluster.Request) { offer(n.requests, r) }
+
+// offer sends v if the channel has room.
+func offer[T any](to chan<- T, v T) {
+	select {
+	case to <- v:
+	default:
+	}
 }
 
 func (n *node) ended() bool {

@@ -5,17 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/node/cluster"
 )
 
 // awaitOnline waits until every node reports the cluster as up and all nodes as online.
 //
 // As in Redis, CLUSTER SLOTS lists a replica only once it has announced a replication offset above zero. In an idle cluster, that takes a
-// PING from its master and then a bus packet to each node. Both are sent more often during the wait, so that no key has to be written.
+// PING from its master, which is sent more often during the wait so that no key has to be written, and then a bus packet to each node.
 func (c *Cluster) awaitOnline(ctx context.Context) (err error) {
 	restore := map[*node][]string{}
 	defer func() {
@@ -25,28 +27,53 @@ func (c *Cluster) awaitOnline(ctx context.Context) (err error) {
 		}
 	}()
 	for _, n := range c.nodes {
-		before, err := n.ask("CONFIG", "GET", "repl-ping-replica-period", "cluster-ping-interval")
+		before, err := n.ask("CONFIG", "GET", "repl-ping-replica-period")
 		if err != nil {
 			return err
 		}
 		restore[n] = strings.Fields("CONFIG SET " + before)
-		if _, err := n.ask("CONFIG", "SET", "repl-ping-replica-period", "1", "cluster-ping-interval", "100"); err != nil {
+		if _, err := n.ask("CONFIG", "SET", "repl-ping-replica-period", "1"); err != nil {
 			return err
 		}
 	}
-	look := time.NewTicker(20 * time.Millisecond)
-	defer look.Stop()
 	for {
-		reason := c.checkOnline()
+		began := time.Now()
+		reason := c.announceReplicas()
+		if reason == nil {
+			reason = c.checkOnline()
+		}
 		if reason == nil || isRefusal(errors.Unwrap(reason)) {
 			return reason
 		}
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("the cluster is not ready after %v: %w", readyTime, reason)
-		case <-look.C:
+		case <-time.After(max(20*time.Millisecond, time.Since(began))): // a large cluster needs the processors more than the checks do
 		}
 	}
+}
+
+// announceReplicas makes all replicas announce their offsets, or returns the reason why one has none yet.
+func (c *Cluster) announceReplicas() error {
+	var replicas []*node
+	for _, n := range slices.Backward(c.nodes) { // replicas are last, unless there was a failover
+		info, err := n.ask("INFO", "replication")
+		switch {
+		case err != nil:
+			return fmt.Errorf("INFO replication on node %s: %w", n.addr(), err)
+		case strings.Contains(info, "role:master"):
+		case strings.Contains(info, "master_link_status:down"):
+			return fmt.Errorf("the link of node %s to its master is down", n.addr())
+		case strings.Contains(info, "slave_repl_offset:0\r"):
+			return fmt.Errorf("node %s has received nothing from its master", n.addr())
+		default:
+			replicas = append(replicas, n)
+		}
+	}
+	for _, n := range replicas {
+		n.request(cluster.Announce{})
+	}
+	return nil
 }
 
 // checkOnline returns the first reason why the cluster is not ready, or nil. The roles come first, because a node that is about to become a

@@ -69,7 +69,7 @@ func startWithClock(t *testing.T, c *clock, args ...string) *testNode {
 	return startAs(t, func(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		cfg, file, err := loadConfig(args)
 		if err == nil {
-			err = run(ctx, cfg, file, stdout, c, false)
+			err = run(ctx, cfg, file, stdout, c, false, nil)
 		}
 		return exitCode(stderr, err)
 	}, t.TempDir(), args...)

@@ -18,6 +18,7 @@ func (s *server) startCore(random cluster.Random) (err error) {
 	if s.nodes, c.Saved, err = openNodes(s.inDir(name)); err != nil {
 		return s.nodesError(name, err)
 	}
+	s.nodes.temporary = s.embedded
 	if s.nodes.truncated {
 		s.log.warning("%s does not end with its vars line and may be truncated: slots and nodes may be missing", name)
 	}

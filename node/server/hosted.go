@@ -147,7 +147,7 @@ func runHosted(ctx context.Context, c *clock, file string, out io.Writer) (code 
 	if err != nil {
 		return configError(out, err)
 	}
-	err = run(ctx, cfg, path, out, c, false)
+	err = run(ctx, cfg, path, out, c, false, nil)
 	if errors.Is(err, errKilled) {
 		return 128 + 9
 	}

@@ -70,7 +70,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		showTitle(cfg, file)
 		pinProcess(cfg.Text("server-cpulist"))
 	}
-	return exitCode(stderr, run(ctx, cfg, file, stdout, newClock(realTimeRate), true))
+	return exitCode(stderr, run(ctx, cfg, file, stdout, newClock(realTimeRate), true, nil))
 }
 
 // configError prints a configuration error as redis-server does, and returns the exit code.

@@ -22,6 +22,7 @@ type nodesFile struct {
 	lock      int // a locked file descriptor of the file at path
 	saves     int
 	truncated bool // the file that was read may be incomplete
+	temporary bool // the file need not survive a crash of the machine, so it is never synced
 }
 
 var errInUse = errors.New("already used by a different Redis Cluster node")
@@ -138,6 +139,7 @@ func (f *nodesFile) save(text []byte, sync bool) (err error) {
 	if f == nil { // standalone
 		return nil
 	}
+	sync = sync && !f.temporary
 	base := filepath.Base(f.path)
 	name := fmt.Sprintf("%s.tmp-%d-%d", base, pid, f.saves)
 	f.saves++

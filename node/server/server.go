@@ -28,6 +28,7 @@ import (
 type server struct {
 	ctx         context.Context
 	ownsProcess bool // the node has the process to itself
+	embedded    bool // see [Embedding]
 	log         *logger
 	clock       *clock
 	events      chan any
@@ -59,10 +60,10 @@ type server struct {
 // configuration file, empty if there is none; log lines go to stdout unless the
 // logfile directive names a file.
 func Run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer) error {
-	return run(ctx, cfg, file, stdout, newClock(realTimeRate), false)
+	return run(ctx, cfg, file, stdout, newClock(realTimeRate), false, nil)
 }
 
-func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer, c *clock, alone bool) (err error) {
+func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer, c *clock, alone bool, embedding *Embedding) (err error) {
 	var sockets *sockets
 	if alone {
 		if sockets, err = newSockets(); err != nil {
@@ -83,7 +84,7 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 	defer func() { _ = log.close() }() // there is nowhere left to report an error
 	log.enableSyslog(cfg, syslog.New)
 	s := &server{
-		ctx: ctx, ownsProcess: alone, log: log, clock: c, sockets: sockets, cfg: cfg, file: file,
+		ctx: ctx, ownsProcess: alone, embedded: embedding != nil, log: log, clock: c, sockets: sockets, cfg: cfg, file: file,
 		gc:     newGCTuner(alone),
 		events: make(chan any, 256), stopped: make(chan struct{}),
 		conns: map[*command.Client]*conn{}, overSoftLimit: map[*conn]bool{}, readBuf: make([]byte, readAtOnce),
@@ -132,6 +133,9 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 		}
 		s.warnIfInsecure()
 		s.notifySupervisor(ready)
+		if embedding != nil {
+			s.spawn(func() { s.forward(embedding.Requests) })
+		}
 		err = s.eventLoop()
 		s.notifySupervisor(stopping)
 	}
