@@ -227,3 +227,15 @@ func (n *Node) Places() iter.Seq[Place] {
 		}
 	}
 }
+
+// LinkTotals returns how many links a [View] would show, and the bytes queued on them.
+func (n *Node) LinkTotals() (links, queued int64) {
+	for _, p := range n.peers {
+		for _, l := range [...]*link{p.out, p.in} {
+			if l != nil {
+				links, queued = links+1, queued+l.queued
+			}
+		}
+	}
+	return links, queued
+}

@@ -184,7 +184,8 @@ func engineCommands() map[string]handler {
 			for _, a := range c.Argv[1:] {
 				words = append(words, table.Option(a))
 			}
-			c.Verbatim([]byte(e.info(words)))
+			e.infoText = e.appendInfo(e.infoText[:0], words)
+			c.Verbatim(e.infoText)
 		},
 
 		"debug": debug,

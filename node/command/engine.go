@@ -91,6 +91,8 @@ type Engine struct {
 	// busPort is where the bus still listens after CONFIG SET port. It is zero until then.
 	busPort int
 	onDrift func(cluster.Time, cluster.Drift) // may be nil
+
+	infoText []byte // the buffer of INFO, which is reused so that polling makes little garbage
 }
 
 // New returns an engine without clients.

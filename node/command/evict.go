@@ -91,16 +91,14 @@ const oomText = "OOM command not allowed when used memory > 'maxmemory'."
 // SetOwnHeap declares whether the node has the process to itself, in which case INFO may run the garbage collector.
 func (e *Engine) SetOwnHeap(own bool) { e.stats.Heap.Own = own }
 
-// reportedMemory returns used_memory. A small heap may be mostly garbage, so it is collected first. A maxmemory derived from the figure
-// then behaves as in Redis.
+// reportedMemory returns used_memory.
 func (e *Engine) reportedMemory() int64 {
-	if !e.stats.Heap.CheapToCollect() {
-		return int64(stats.UsedMemory())
-	}
-	if e.stats.Heap.Collect(); e.clients.Depth == 1 && e.lua.running == nil {
+	used, collected := e.stats.Heap.Report(e.propagation.Changes)
+	if collected && e.clients.Depth == 1 && e.lua.running == nil {
 		e.outOfMemory() // the check before this command used a stale figure
+		return e.stats.Heap.Live
 	}
-	return e.stats.Heap.Live
+	return used
 }
 
 // outOfMemory evicts what it may, a little more than needed, and reports whether memory usage still exceeds maxmemory.

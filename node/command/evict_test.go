@@ -74,17 +74,38 @@ var garbage []byte
 func TestUsedMemoryLeavesOutGarbage(t *testing.T) {
 	r := newRig(t)
 	r.e.SetOwnHeap(true)
-	garbage = make([]byte, 8<<20)
+	const size = 8 << 20
+	r.eval("SETRANGE", "b", fmt.Sprint(size-1), "x")
 	runtime.GC()
 	if !r.e.stats.Heap.CheapToCollect() {
 		t.Fatal("other tests have left too much on the heap")
 	}
 	before := r.e.reportedMemory()
-	size := int64(len(garbage))
-	garbage = nil
+	r.eval("DEL", "b")
 	if after := r.e.reportedMemory(); after > before-size/2 {
 		t.Errorf("used_memory is %d, and was %d with %d bytes more", after, before, size)
 	}
+}
+
+// INFO collects garbage only on a nearly empty node whose keys have changed.
+func TestInfoRarelyCollects(t *testing.T) {
+	r := newRig(t)
+	r.e.SetOwnHeap(true)
+	runtime.GC()
+	check := func(when string, want bool) {
+		t.Helper()
+		if _, got := r.e.stats.Heap.Report(r.e.propagation.Changes); got != want {
+			t.Errorf("%s: collected is %v", when, got)
+		}
+	}
+	check("at first", true)
+	check("without a change", false)
+	r.eval("SET", "b", "v")
+	check("after a write", true)
+	for i := range 1000 {
+		r.eval("SET", fmt.Sprint("{b}", i), "v")
+	}
+	check("with many keys", false)
 }
 
 // Under a tight limit, working buffers cause no eviction, but data still counts.

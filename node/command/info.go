@@ -40,26 +40,42 @@ func (e *Engine) infoSections() []infoSection {
 	}
 }
 
-// info returns the text of INFO. Mirrors server.c:genRedisInfoString in sections, names and order. Counters of unsupported features are 0.
-func (e *Engine) info(words []string) string {
+// appendInfo appends the text of INFO. Mirrors server.c:genRedisInfoString in sections, names and order. Counters of unsupported features are 0.
+func (e *Engine) appendInfo(b []byte, words []string) []byte {
 	all := slices.Contains(words, "all") || slices.Contains(words, "everything")
 	byDefault := len(words) == 0 || slices.Contains(words, "default")
-	var b strings.Builder
-	add := func(name string, value any) { fmt.Fprintf(&b, "%s:%v\r\n", name, value) }
+	add := func(name string, value any) { b = appendInfoField(b, name, value) }
+	start := len(b)
 	for _, s := range e.infoSections() {
 		if !all && !(byDefault && s.byDefault) && !slices.Contains(words, s.name) {
 			continue
 		}
-		if b.Len() > 0 {
-			b.WriteString("\r\n")
+		if len(b) > start {
+			b = append(b, "\r\n"...)
 		}
-		fmt.Fprintf(&b, "# %s\r\n", s.title)
+		b = append(append(append(b, "# "...), s.title...), "\r\n"...)
 		s.fields(add)
 		if s.name == keySizes && slices.Contains(words, keySizes) {
 			e.stats.InfoKeyMemory(add)
 		}
 	}
-	return b.String()
+	return b
+}
+
+// appendInfoField appends one line of INFO. It formats the frequent types without package fmt, which takes several times as long.
+func appendInfoField(b []byte, name string, value any) []byte {
+	b = append(append(b, name...), ':')
+	switch v := value.(type) {
+	case string:
+		b = append(b, v...)
+	case int:
+		b = strconv.AppendInt(b, int64(v), 10)
+	case int64:
+		b = strconv.AppendInt(b, v, 10)
+	default:
+		b = fmt.Append(b, v)
+	}
+	return append(b, "\r\n"...)
 }
 
 func (e *Engine) infoServer(add func(string, any)) {

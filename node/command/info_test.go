@@ -22,7 +22,7 @@ var leftOut = map[string]string{
 func TestInfoFields(t *testing.T) {
 	r := newRig(t)
 	var got, want []string
-	for line := range strings.SplitSeq(r.e.info([]string{"everything"}), "\r\n") {
+	for line := range strings.SplitSeq(string(r.e.appendInfo(nil, []string{"everything"})), "\r\n") {
 		name, _, _ := strings.Cut(line, ":")
 		if name != "" && !strings.HasPrefix(name, "cmdstat_") && !strings.HasPrefix(name, "latency_percentiles_") {
 			got = append(got, name)
@@ -110,7 +110,7 @@ func TestInfoValues(t *testing.T) {
 		a RPUSH {b}3 a b c => :3
 		a MODULE LIST => *0
 		advance 1000`)
-	info := r.e.info(nil)
+	info := string(r.e.appendInfo(nil, nil))
 	for _, want := range []string{
 		"process_supervised:systemd", "lazyfreed_objects:0", "# Modules\r\n",
 		"db0:keys=3,expires=2,avg_ttl=19000,subexpiry=0", "db0_distrib_strings_sizes:2=1,4=1", "db0_distrib_lists_items:2=1",

@@ -36,16 +36,17 @@ type server struct {
 	wg          sync.WaitGroup
 	sockets     *sockets // nil if each client has a reader goroutine
 
-	cfg     *config.Config
-	file    string   // the configuration file, or "" if there is none
-	dir     string   // the dir directive, as an absolute path
-	dirFile *os.File // an open handle of dir, which survives a rename
-	engine  *command.Engine
-	core    *cluster.Node
-	policy  *policy.Policy
-	ledger  *ledger
-	gc      gcTuner
-	oom     oomScore
+	cfg      *config.Config
+	file     string   // the configuration file, or "" if there is none
+	dir      string   // the dir directive, as an absolute path
+	dirFile  *os.File // an open handle of dir, which survives a rename
+	engine   *command.Engine
+	core     *cluster.Node
+	policy   *policy.Policy
+	ledger   *ledger
+	gc       gcTuner
+	resident residentSample
+	oom      oomScore
 
 	loopState
 	clientState

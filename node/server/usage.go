@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -30,20 +31,34 @@ func (h *host) Usage() command.Usage {
 		_, _, u.OwnThread = threadCPU()
 		u.ThreadUserCPU = u.Busy
 	}
-	if text, err := os.ReadFile("/proc/self/statm"); err == nil {
-		var size, resident int64
-		if n, _ := fmt.Fscan(bytes.NewReader(text), &size, &resident); n == 2 {
-			u.Resident = resident * int64(os.Getpagesize())
-		}
+	if h.resident.at == 0 || h.now-h.resident.at >= residentPeriod {
+		h.resident = residentSample{residentMemory(), h.now}
 	}
-	if text, err := os.ReadFile("/proc/meminfo"); err == nil {
-		var kb int64
-		if n, _ := fmt.Fscanf(bytes.NewReader(text), "MemTotal: %d kB", &kb); n == 1 {
-			u.Machine = kb << 10
-		}
-	}
+	u.Resident, u.Machine = h.resident.bytes, machineMemory()
 	return u
 }
+
+// residentSample is the resident memory of the process at a time in ms.
+type residentSample struct{ bytes, at int64 }
+
+// residentPeriod is how long a residentSample is used, in ms. Mirrors server.c:cronUpdateMemoryStats.
+const residentPeriod = 100
+
+func residentMemory() int64 {
+	var size, pages int64
+	if text, err := os.ReadFile("/proc/self/statm"); err == nil {
+		_, _ = fmt.Fscan(bytes.NewReader(text), &size, &pages) // pages stays zero
+	}
+	return pages * int64(os.Getpagesize())
+}
+
+var machineMemory = sync.OnceValue(func() int64 {
+	var kb int64
+	if text, err := os.ReadFile("/proc/meminfo"); err == nil {
+		_, _ = fmt.Fscanf(bytes.NewReader(text), "MemTotal: %d kB", &kb) // kb stays zero
+	}
+	return kb << 10
+})
 
 // Traffic implements command.Gauges.
 func (h *host) Traffic() command.Usage {

@@ -25,6 +25,7 @@ type Heap struct {
 	// cleaned is when the last collection ended, took its duration in microseconds, and allocated the bytes left in use.
 	cleaned         clock.Real
 	took, allocated int64
+	reports         reports
 }
 
 // Invalidate makes the next [Heap.Measure] above the limit collect again.

@@ -1,23 +1,24 @@
 package stats
 
 import (
-	"fmt"
+	"strconv"
 
-	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/compat"
 )
 
 // Human formats a byte count with a unit. Mirrors util.c:bytesToHuman.
 func Human(n int64) string {
 	if n < 1024 {
-		return fmt.Sprintf("%dB", n)
+		return strconv.FormatInt(n, 10) + "B"
 	}
 	size, units := float64(n)/1024, "KMGTPE"
 	for size >= 1024 && len(units) > 1 {
 		size, units = size/1024, units[1:]
 	}
-	return fmt.Sprintf("%.2f%c", size, units[0])
+	return twoDecimals(size) + units[:1]
 }
+
+func twoDecimals(f float64) string { return strconv.FormatFloat(f, 'f', 2, 64) }
 
 // Percent returns part as a percentage of whole, or zero if whole is zero.
 func Percent(part, whole int64) float64 {
@@ -42,11 +43,11 @@ func (s *Stats) InfoMemory(add func(string, any)) {
 	sized("used_memory_rss", u.Resident)
 	sized("used_memory_peak", s.peak.bytes)
 	add("used_memory_peak_time", s.peak.at.Seconds())
-	add("used_memory_peak_perc", fmt.Sprintf("%.2f%%", Percent(used, s.peak.bytes)))
+	add("used_memory_peak_perc", twoDecimals(Percent(used, s.peak.bytes))+"%")
 	add("used_memory_overhead", min(used, s.StartupMemory))
 	add("used_memory_startup", s.StartupMemory)
 	add("used_memory_dataset", max(data, 0))
-	add("used_memory_dataset_perc", fmt.Sprintf("%.2f%%", Percent(max(data, 0), used)))
+	add("used_memory_dataset_perc", twoDecimals(Percent(max(data, 0), used))+"%")
 	allocated, active, resident := allocatorMemory()
 	add("allocator_allocated", allocated)
 	add("allocator_active", active)
@@ -74,7 +75,7 @@ func (s *Stats) InfoMemory(add func(string, any)) {
 		if b > 0 {
 			r = float64(a) / float64(b)
 		}
-		add(name+"_ratio", fmt.Sprintf("%.2f", r))
+		add(name+"_ratio", twoDecimals(r))
 		add(name+"_bytes", a-b)
 	}
 	ratio("allocator_frag", active, allocated)
@@ -109,13 +110,6 @@ func (s *Stats) InfoMemory(add func(string, any)) {
 
 // linkMemory returns the memory of the cluster bus links.
 func (s *Stats) linkMemory() int64 {
-	n := s.Cluster.Unsent()
-	for _, node := range s.Cluster.View().Nodes {
-		for _, link := range []*cluster.LinkView{node.Out, node.In} {
-			if link != nil {
-				n += link.Queued + compat.LinkQueue + compat.LinkBuffer
-			}
-		}
-	}
-	return n
+	links, queued := s.Cluster.LinkTotals()
+	return s.Cluster.Unsent() + queued + links*(compat.LinkQueue+compat.LinkBuffer)
 }

@@ -11,7 +11,7 @@ func (s *Stats) InfoStats(add func(string, any)) {
 	u, base, p := s.Gauges.Traffic(), &s.trafficAtReset, &s.rates
 	sizes := s.source.TableSizes()
 	replIn, replOut := u.MasterIn-base.MasterIn, u.ReplicaIn-base.ReplicaIn
-	kb := func(name string, p *rate) { add(name, fmt.Sprintf("%.2f", float64(p.perSecond())/1024)) }
+	kb := func(name string, p *rate) { add(name, twoDecimals(float64(p.perSecond())/1024)) }
 	zeros := func(names ...string) {
 		for _, n := range names {
 			add(n, 0)
@@ -37,7 +37,7 @@ func (s *Stats) InfoStats(add func(string, any)) {
 	add("expired_keys", s.Expired)
 	add("expired_keys_active", s.ExpiredActive)
 	_, overdue := s.DB.Expiry(s.Clock.Now.Ms())
-	add("expired_stale_perc", fmt.Sprintf("%.2f", Percent(int64(overdue), int64(s.DB.Expires()))))
+	add("expired_stale_perc", twoDecimals(Percent(int64(overdue), int64(s.DB.Expires()))))
 	add("expired_time_cap_reached_count", s.ExpireTimeCapped)
 	add("expire_cycle_cpu_milliseconds", s.ExpireMicros/1000)
 	add("evicted_keys", s.Evicted)
