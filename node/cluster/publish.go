@@ -8,6 +8,9 @@ import (
 
 // propagate sends a Pub/Sub message to every node, or to those of this shard. Mirrors clusterPropagatePublish.
 func (n *Node) propagate(r Publish) {
+	if len(n.peers) == 1 {
+		return // the packet would have 2 KB and no receiver
+	}
 	body := &bus.Publish{Channel: r.Channel, Message: r.Message}
 	if !r.Shard {
 		n.broadcast(bus.TypePublish, n.build(bus.TypePublish, body))

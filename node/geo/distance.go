@@ -9,8 +9,14 @@ const earthRadius = 6372797.560856
 // of Redis. Mirrors geohash_helper.c:geohashGetDistance.
 func Distance(a, b Point) float64 { return distance(a, b, sin, cos, asin) }
 
-// roughly is a faster Distance whose last digits may differ.
-func roughly(a, b Point) float64 { return distance(a, b, math.Sin, math.Cos, math.Asin) }
+// within reports whether the [Distance] of two points is at most limit. Package math is faster, and its wrong last digits matter only near
+// the limit.
+func within(a, b Point, limit float64) bool {
+	if rough := distance(a, b, math.Sin, math.Cos, math.Asin); math.Abs(rough-limit) > limit*1e-6+1 {
+		return rough < limit
+	}
+	return Distance(a, b) <= limit
+}
 
 func distance(a, b Point, sin, cos, asin func(float64) float64) float64 {
 	v := sin((radians(b.Longitude) - radians(a.Longitude)) / 2)

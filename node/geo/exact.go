@@ -41,6 +41,9 @@ var inverse = func() (out [30]wide) {
 	return out
 }()
 
+// smallTerms is the power from which the terms of the series are below 2^-49, so that their own rounding errors do not count.
+const smallTerms = 16
+
 // sineOf returns the sine of x plus the given number of right angles, for |x| up to 2π.
 func sineOf(x float64, angles int) wide {
 	rightAngle := wide{math.Pi / 2, 6.123233995736766e-17}
@@ -49,8 +52,11 @@ func sineOf(x float64, angles int) wide {
 	square := r.mul(r).neg()
 	quadrant := (int(n) + angles) & 3
 	first := 1 - quadrant&1 // the first power of the series: that of the sine or of the cosine
-	sum := wide{}
-	for k := len(inverse) - 2 + first; k >= 0; k -= 2 {
+	sum, k := wide{}, len(inverse)-2+first
+	for ; k >= smallTerms; k -= 2 {
+		sum.hi = float64(sum.hi*square.hi) + inverse[k].hi
+	}
+	for ; k >= 0; k -= 2 {
 		sum = sum.mul(square).add(inverse[k])
 	}
 	if first == 1 {

@@ -60,7 +60,7 @@ func TestRangesCoverShapes(t *testing.T) {
 		for range 20 {
 			p := Point{between(max(around.west, -180), min(around.east, 180)), between(max(around.south, -85), min(around.north, 85))}
 			score := float64(Score(p))
-			if _, ok := s.Holds(At(score)); !ok {
+			if !s.Holds(At(score)) {
 				continue
 			}
 			held++

@@ -11,20 +11,12 @@ type Shape struct {
 	Unit          float64 // the unit of the lengths, in meters
 }
 
-// Holds returns the distance of a point from the center, in meters, and whether the point is in the shape. Mirrors geo.c:geoWithinShape.
-func (s *Shape) Holds(p Point) (distance float64, ok bool) {
-	if s.Box {
-		if northward(s.Center, p) > s.Height*s.Unit/2 || Distance(p, Point{s.Center.Longitude, p.Latitude}) > s.Width*s.Unit/2 {
-			return 0, false
-		}
-		return Distance(s.Center, p), true
+// Holds reports whether a point is in the shape. Mirrors geo.c:geoWithinShape.
+func (s *Shape) Holds(p Point) bool {
+	if !s.Box {
+		return within(s.Center, p, s.Radius*s.Unit)
 	}
-	radius := s.Radius * s.Unit
-	if roughly(s.Center, p) > radius*1.000001+1 {
-		return 0, false
-	}
-	distance = Distance(s.Center, p)
-	return distance, distance <= radius
+	return northward(s.Center, p) <= s.Height*s.Unit/2 && within(p, Point{s.Center.Longitude, p.Latitude}, s.Width*s.Unit/2)
 }
 
 // Ranges returns half-open ranges of scores that cover the shape, in the order in which Redis searches them. Mirrors

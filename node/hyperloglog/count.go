@@ -7,12 +7,13 @@ type histogram [1 << width]int
 
 // Count estimates the number of distinct elements added. ok is false if a sparse HLL is corrupt.
 func (h HLL) Count() (n uint64, ok bool) {
-	var ranks histogram
 	if h.Dense() {
-		for i := range Registers {
-			ranks[h.register(i)]++
-		}
-	} else if !h.runs(func(_, length int, rank byte) { ranks[rank] += length }) {
+		var u Union
+		u.Merge(h)
+		return u.Count(), true
+	}
+	var ranks histogram
+	if !h.runs(func(_, length int, rank byte) { ranks[rank] += length }) {
 		return 0, false
 	}
 	return ranks.estimate(), true
@@ -20,9 +21,23 @@ func (h HLL) Count() (n uint64, ok bool) {
 
 // Count estimates the number of distinct elements in the merged HLLs.
 func (u *Union) Count() uint64 {
+	var lanes [8]histogram // neighbors often have the same rank, and would wait for each other's increment
+	for i := 0; i < Registers; i += len(lanes) {
+		r := (*[len(lanes)]byte)(u[i:])
+		lanes[0][r[0]]++
+		lanes[1][r[1]]++
+		lanes[2][r[2]]++
+		lanes[3][r[3]]++
+		lanes[4][r[4]]++
+		lanes[5][r[5]]++
+		lanes[6][r[6]]++
+		lanes[7][r[7]]++
+	}
 	var ranks histogram
-	for _, r := range u {
-		ranks[r]++
+	for i := range lanes {
+		for rank, n := range &lanes[i] {
+			ranks[rank] += n
+		}
 	}
 	return ranks.estimate()
 }

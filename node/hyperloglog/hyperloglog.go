@@ -139,24 +139,6 @@ func (h HLL) MakeDense() (_ HLL, ok bool) {
 	return out, true
 }
 
-// Union holds the highest rank of every register.
-type Union [Registers]byte
-
-// Merge adds an HLL. It returns false if h is corrupt.
-func (u *Union) Merge(h HLL) (ok bool) {
-	if h.Dense() {
-		for i := range u {
-			u[i] = max(u[i], h.register(i))
-		}
-		return true
-	}
-	return h.runs(func(from, length int, rank byte) {
-		for i := from; i < from+length; i++ {
-			u[i] = max(u[i], rank)
-		}
-	})
-}
-
 // Registers returns all registers of a dense HLL.
 func (h HLL) Registers() []byte {
 	out := make([]byte, Registers)

@@ -21,36 +21,47 @@ type run struct {
 	length int
 	rank   byte // zero for a run of zeros
 	bytes  int
-	long   bool
 }
 
-// runAt decodes the run at an offset. If the second byte of a long run is missing it reads 0, as Redis reads the string's terminator.
-func (h HLL) runAt(at int) run {
-	b := h[at]
+// extentAt returns how many registers the run at an offset covers, and its size. If the second byte of a long run is missing it reads 0, as
+// Redis reads the string's terminator.
+func (h HLL) extentAt(at int) (length, bytes int) {
+	b := int(h[at])
 	switch {
-	case b&rankRun != 0:
-		return run{length: int(b&3) + 1, rank: b>>2&0x1f + 1, bytes: 1}
-	case b&longRun == 0:
-		return run{length: int(b) + 1, bytes: 1}
+	case b >= rankRun:
+		return b&3 + 1, 1
+	case b < longRun:
+		return b + 1, 1
+	case at+1 < len(h):
+		length = int(h[at+1])
 	}
-	length := int(b&0x3f) << 8
-	if at+1 < len(h) {
-		length |= int(h[at+1])
+	return b&0x3f<<8 + length + 1, 2
+}
+
+func (h HLL) rankAt(at int) byte {
+	if h[at] < rankRun {
+		return 0
 	}
-	return run{length: length + 1, bytes: 2, long: true}
+	return h[at]>>2&0x1f + 1
+}
+
+// runAt decodes the run at an offset.
+func (h HLL) runAt(at int) run {
+	length, bytes := h.extentAt(at)
+	return run{length: length, rank: h.rankAt(at), bytes: bytes}
 }
 
 // runs calls f for every run. It returns false unless they cover exactly all registers.
 func (h HLL) runs(f func(from, length int, rank byte)) (ok bool) {
 	from := 0
 	for at := headerSize; at < len(h); {
-		r := h.runAt(at)
-		if from+r.length > Registers {
+		length, bytes := h.extentAt(at)
+		if from+length > Registers {
 			return false
 		}
-		f(from, r.length, r.rank)
-		from += r.length
-		at += r.bytes
+		f(from, length, h.rankAt(at))
+		from += length
+		at += bytes
 	}
 	return from == Registers
 }
@@ -79,17 +90,17 @@ func (h HLL) raiseSparse(register int, rank byte, limit int) (_ HLL, changed, ok
 		return h.promote(register, rank)
 	}
 	at, before, first := headerSize, headerSize, 0
-	var r run
-	for ; at < len(h); at += r.bytes {
-		if r = h.runAt(at); register < first+r.length {
+	for at < len(h) {
+		length, bytes := h.extentAt(at)
+		if register < first+length {
 			break
 		}
-		before = at
-		first += r.length
+		before, at, first = at, at+bytes, first+length
 	}
 	if at >= len(h) {
 		return h, false, false
 	}
+	r := h.runAt(at)
 	if r.rank >= rank {
 		return h, false, true
 	}
@@ -149,7 +160,7 @@ func (h HLL) Runs() string {
 		switch at += r.bytes; {
 		case r.rank > 0:
 			words = append(words, fmt.Sprintf("v:%d,%d", r.rank, r.length))
-		case r.long:
+		case r.bytes == 2:
 			words = append(words, fmt.Sprintf("Z:%d", r.length))
 		default:
 			words = append(words, fmt.Sprintf("z:%d", r.length))

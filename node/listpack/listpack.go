@@ -20,8 +20,11 @@ const (
 )
 
 // New returns a listpack of the given elements.
-func New(elements [][]byte) []byte {
-	b := Open(nil)
+func New(elements [][]byte) []byte { return NewIn(Open(nil), elements) }
+
+// NewIn is [New] in the memory of buf, as far as that has room.
+func NewIn(buf []byte, elements [][]byte) []byte {
+	b := append(buf[:0], make([]byte, Head)...)
 	for _, el := range elements {
 		b = Append(b, el)
 	}

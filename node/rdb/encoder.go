@@ -174,13 +174,14 @@ const safeNode = 8192
 // appendQuicklist writes the nodes of a list.
 func (e *Encoder) appendQuicklist(b []byte, o *store.Object) []byte {
 	nodes := 0
-	var out []byte
+	var out, node []byte
 	e.ListNodes(o, func(items [][]byte, plain bool) {
 		nodes++
 		if plain {
 			out = e.appendString(appendLength(out, nodePlain), items[0])
 		} else {
-			out = e.appendString(appendLength(out, nodePacked), listpack.New(items))
+			node = listpack.NewIn(node, items)
+			out = e.appendString(appendLength(out, nodePacked), node)
 		}
 	})
 	return append(appendLength(b, uint64(nodes)), out...)
@@ -202,7 +203,7 @@ func (e *Encoder) ListNodes(o *store.Object, each func(items [][]byte, plain boo
 	if o.EncodingName(&e.Limits) == "listpack" {
 		most, bytes, plain = math.MaxInt, math.MaxInt, math.MaxInt64
 	}
-	var row [][]byte
+	row := make([][]byte, 0, min(o.Len(), most, safeNode/8))
 	size := 7
 	end := func() {
 		if len(row) > 0 {

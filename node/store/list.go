@@ -57,15 +57,17 @@ func (o *Object) Item(i int) []byte {
 
 // Walk yields n items of a list with their indexes, starting at item first. The step is 1 or -1.
 func (o *Object) Walk(first, n, step int) iter.Seq2[int, []byte] {
-	return func(yield func(int, []byte) bool) {
-		if l := o.body.list; l != nil {
-			l.walk(first, n, step, yield)
+	return func(yield func(int, []byte) bool) { o.walk(first, n, step, yield) } // short enough to be inlined, so a loop does not allocate
+}
+
+func (o *Object) walk(first, n, step int, yield func(int, []byte) bool) {
+	if l := o.body.list; l != nil {
+		l.walk(first, n, step, yield)
+		return
+	}
+	for i := first; i != first+n*step; i += step {
+		if !yield(i, o.page().item(i)) {
 			return
-		}
-		for i := first; i != first+n*step; i += step {
-			if !yield(i, o.page().item(i)) {
-				return
-			}
 		}
 	}
 }
@@ -178,8 +180,8 @@ func (o *Object) packedSize() int {
 		return packedHead + l.packed
 	}
 	size := packedHead
-	for _, it := range o.AllItems() {
-		size += listpack.Size(it)
+	for i := range o.page().len() {
+		size += listpack.Size(o.page().item(i))
 	}
 	return size
 }

@@ -10,8 +10,11 @@ type wideZSet struct {
 	nodeBytes int // the sum of [nodeBytes]
 }
 
+// orderDegree keeps the nodes of the tree narrow, because finding a rank visits the children of each node one by one.
+const orderDegree = 8
+
 func newWideZSet() *wideZSet {
-	return &wideZSet{index: map[string]int{}, order: btree.NewBTreeGOptions(Scored.before, btree.Options{NoLocks: true})}
+	return &wideZSet{index: map[string]int{}, order: btree.NewBTreeGOptions(Scored.before, btree.Options{NoLocks: true, Degree: orderDegree})}
 }
 
 // add adds a new member.

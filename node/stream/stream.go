@@ -6,6 +6,7 @@ package stream
 
 import (
 	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/node/listpack"
@@ -288,37 +289,37 @@ func (s *Stream) TreeNodes() int {
 	if len(s.nodes) == 0 {
 		return 1
 	}
-	keys := make([][]byte, len(s.nodes))
-	for i, n := range s.nodes {
-		keys[i] = n.id.Bytes()
+	// Each key has a node for its end. Between neighbors the tree branches, at the first byte in which they differ. An edge of more than
+	// one byte has a node for its prefix.
+	edge := func(from, to int) int { return min(to-from-1, 1) }
+	const root, end = -1, 16
+	count := len(s.nodes)
+	path := append(make([]int, 0, end+1), root) // the positions of the branches that lead to the current key
+	for i := range s.nodes {
+		next := root
+		if i+1 < len(s.nodes) {
+			next = commonBytes(s.nodes[i].id, s.nodes[i+1].id)
+		}
+		below := end
+		for ; path[len(path)-1] > next; path = path[:len(path)-1] {
+			count += edge(path[len(path)-1], below)
+			below = path[len(path)-1]
+		}
+		count += edge(next, below)
+		if path[len(path)-1] < next {
+			path = append(path, next)
+			count++
+		}
 	}
-	return treeNodes(keys, 0)
+	return count
 }
 
-// treeNodes counts the nodes for sorted keys that are equal before byte from: one for their common prefix, one where they branch, and one
-// for the end of each.
-func treeNodes(keys [][]byte, from int) int {
-	first, last := keys[0], keys[len(keys)-1]
-	at := from
-	for at < len(first) && first[at] == last[at] {
-		at++
+// commonBytes returns how many leading bytes two IDs share in big-endian order.
+func commonBytes(a, b ID) int {
+	if a.MS != b.MS {
+		return bits.LeadingZeros64(a.MS^b.MS) / 8
 	}
-	n := 1 // the branch node, or the end of the only key
-	if at > from {
-		n++
-	}
-	if len(keys) == 1 {
-		return n
-	}
-	for len(keys) > 0 {
-		same := 1
-		for same < len(keys) && keys[same][at] == keys[0][at] {
-			same++
-		}
-		n += treeNodes(keys[:same], at+1)
-		keys = keys[same:]
-	}
-	return n
+	return 8 + bits.LeadingZeros64(a.Seq^b.Seq)/8
 }
 
 // Estimate returns how many entries were added up to an ID, or Unknown. Mirrors t_stream.c:streamEstimateDistanceFromFirstEverEntry.

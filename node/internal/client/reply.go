@@ -139,7 +139,8 @@ func (c *Conn) Double(f float64) {
 	if c.Proto == 3 {
 		c.Out = resp.AppendDouble(c.Out, f)
 	} else {
-		c.Bulk(resp.FormatDouble(nil, f))
+		var buf [32]byte
+		c.Bulk(resp.FormatDouble(buf[:0], f))
 	}
 }
 

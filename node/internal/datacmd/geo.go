@@ -163,7 +163,7 @@ type place struct {
 	member   string
 	score    float64
 	at       geo.Point
-	distance float64 // the distance from the center of a search, in meters
+	distance float64 // the distance from the center of a search, in meters, if the search needs it
 }
 
 // placesIn returns the members inside a shape. most limits the results, unless it is 0. Mirrors geo.c:geoGetPointsInRange.
@@ -172,14 +172,12 @@ func placesIn(z *store.ZSet, shape *geo.Shape, most int) (out []place) {
 		if most > 0 && len(out) >= most {
 			break
 		}
-		for i := z.Rank(func(s store.Scored) bool { return s.Score >= r[0] }); i < z.Len(); i++ {
-			m := z.At(i)
+		for m := range z.Range(z.Rank(func(s store.Scored) bool { return s.Score >= r[0] }), z.Len()) {
 			if m.Score >= r[1] {
 				break
 			}
-			p := geo.At(m.Score)
-			if d, ok := shape.Holds(p); ok {
-				out = append(out, place{m.Member, m.Score, p, d})
+			if p := geo.At(m.Score); shape.Holds(p) {
+				out = append(out, place{member: m.Member, score: m.Score, at: p})
 			}
 			if most > 0 && len(out) >= most {
 				break

@@ -214,6 +214,11 @@ func (ks *Keyspace) findPlaces(c *client.Conn, z *store.ZSet, q geoQuery) {
 	if q.count > 0 && q.order == 0 && !q.any {
 		q.order = 1
 	}
+	if q.order != 0 || q.withDist || q.distances {
+		for i := range found {
+			found[i].distance = geo.Distance(q.shape.Center, found[i].at)
+		}
+	}
 	n := len(found)
 	if q.count > 0 {
 		n = int(min(int64(n), q.count))

@@ -62,7 +62,8 @@ func pfadd(ks *Keyspace, c *client.Conn) {
 // pfcount mirrors hyperloglog.c:pfcountCommand. Caching the estimate of a single key counts as a write.
 func pfcount(ks *Keyspace, c *client.Conn) {
 	if len(c.Argv) > 2 {
-		if u, _, ok := ks.union(c, c.Argv[1:]); ok {
+		var u hyperloglog.Union
+		if _, ok := ks.mergeInto(&u, c, c.Argv[1:]); ok {
 			c.Int(int64(u.Count()))
 		}
 		return
@@ -91,9 +92,8 @@ func pfcount(ks *Keyspace, c *client.Conn) {
 	c.Int(int64(n))
 }
 
-// union merges the keys' HyperLogLogs, or replies with an error. A missing key counts as empty.
-func (ks *Keyspace) union(c *client.Conn, keys [][]byte) (u *hyperloglog.Union, dense, ok bool) {
-	u = new(hyperloglog.Union)
+// mergeInto merges the keys' HyperLogLogs, or replies with an error. A missing key counts as empty.
+func (ks *Keyspace) mergeInto(u *hyperloglog.Union, c *client.Conn, keys [][]byte) (dense, ok bool) {
 	for _, k := range keys {
 		o := ks.lookupRead(k)
 		if o == nil {
@@ -101,15 +101,15 @@ func (ks *Keyspace) union(c *client.Conn, keys [][]byte) (u *hyperloglog.Union, 
 		}
 		h, ok := checkHLL(c, o)
 		if !ok {
-			return nil, false, false
+			return false, false
 		}
 		dense = dense || h.Dense()
 		if !u.Merge(h) {
 			c.Err(wrongRuns)
-			return nil, false, false
+			return false, false
 		}
 	}
-	return u, dense, true
+	return dense, true
 }
 
 // mayMergeInto checks the key of a PFMERGE without sources, which ACLs and routing have not seen. If it refuses, it replies with an error.
@@ -136,7 +136,8 @@ func pfmerge(ks *Keyspace, c *client.Conn) {
 	if len(c.Argv) == 2 && !c.MustObey() && !ks.mayMergeInto(c, c.Argv[1]) {
 		return
 	}
-	u, dense, ok := ks.union(c, c.Argv[1:])
+	var u hyperloglog.Union
+	dense, ok := ks.mergeInto(&u, c, c.Argv[1:])
 	if !ok {
 		return
 	}
@@ -150,12 +151,7 @@ func pfmerge(ks *Keyspace, c *client.Conn) {
 	if dense {
 		h, _ = h.MakeDense() // cannot fail: the merge validated it
 	}
-	limit := int(ks.Settings.HLLSparseMaxBytes)
-	for i, rank := range u {
-		if rank > 0 {
-			h, _, _ = h.Raise(i, rank, limit)
-		}
-	}
+	h = h.RaiseTo(&u, int(ks.Settings.HLLSparseMaxBytes))
 	h.Outdate()
 	o.Str, o.Encoding = h, store.Raw
 	ks.updated(key, 1, event.String, "pfadd")

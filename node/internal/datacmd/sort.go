@@ -177,10 +177,11 @@ func (ks *Keyspace) order(s sorting, items [][]byte, from, end int) bool {
 	type weighed struct {
 		item, by []byte
 		score    float64
+		position int
 	}
 	ws := make([]weighed, len(items))
 	for i, it := range items {
-		w := weighed{item: it, by: it}
+		w := weighed{item: it, by: it, position: i}
 		if s.by != nil {
 			w.by = ks.byPattern(s.by, it)
 		}
@@ -190,11 +191,10 @@ func (ks *Keyspace) order(s sorting, items [][]byte, from, end int) bool {
 				return false
 			}
 		}
+		if end := bytes.IndexByte(w.by, 0); s.store == nil && end >= 0 {
+			w.by = w.by[:end] // strcoll in the C locale
+		}
 		ws[i] = w
-	}
-	compare := bytes.Compare
-	if s.store == nil {
-		compare = func(a, b []byte) int { return cmp.Compare(cstr.String(a), cstr.String(b)) } // strcoll in the C locale
 	}
 	order := func(a, b weighed) int {
 		var r int
@@ -206,17 +206,21 @@ func (ks *Keyspace) order(s sorting, items [][]byte, from, end int) bool {
 		case a.by == nil || b.by == nil:
 			r = cstr.BoolInt(a.by != nil) - cstr.BoolInt(b.by != nil)
 		default:
-			r = compare(a.by, b.by)
+			r = bytes.Compare(a.by, b.by)
 		}
 		if s.desc {
 			return -r
 		}
 		return r
 	}
-	if s.by != nil && end-from < len(ws) {
+	stable := func(a, b weighed) int { return cmp.Or(order(a, b), a.position-b.position) }
+	switch {
+	case end-from == len(ws):
+		slices.SortFunc(ws, stable)
+	case s.by != nil:
 		sortWindow(ws, order, from, end-1)
-	} else {
-		slices.SortStableFunc(ws, order)
+	default:
+		sortWindow(ws, stable, from, end-1)
 	}
 	for i := range ws {
 		items[i] = ws[i].item
