@@ -338,7 +338,7 @@ func FuzzParse(f *testing.F) {
 }
 
 func BenchmarkOf(b *testing.B) {
-	for _, key := range []string{"foo", "user:1000:{session}:data", strings.Repeat("x", 256)} {
+	for _, key := range []string{"foo", "user:1000:{session}:data", strings.Repeat("x", 256), strings.Repeat("x", 2560)} {
 		b.Run(strconv.Itoa(len(key)), func(b *testing.B) {
 			k := []byte(key)
 			b.SetBytes(int64(len(k)))
@@ -350,15 +350,27 @@ func BenchmarkOf(b *testing.B) {
 	}
 }
 
-func BenchmarkSetString(b *testing.B) {
-	s, err := Parse("0-865,867-8191,9000,9002,10000-16383")
-	if err != nil {
-		b.Fatal(err)
-	}
-	buf := make([]byte, 0, 128)
-	b.ReportAllocs()
-	for b.Loop() {
-		buf = s.AppendRanges(buf[:0], ' ')
+// BenchmarkSetText prints and parses sets of 100 ranges and of 1,000.
+func BenchmarkSetText(b *testing.B) {
+	for _, ranges := range []int{100, 1000} {
+		var s Set
+		for i := range uint16(ranges) {
+			s.AddRange(16*i, 16*i+7)
+		}
+		text := s.String()
+		b.Run("AppendRanges/"+strconv.Itoa(ranges), func(b *testing.B) {
+			var buf []byte
+			for b.Loop() {
+				buf = s.AppendRanges(buf[:0], ' ')
+			}
+		})
+		b.Run("Parse/"+strconv.Itoa(ranges), func(b *testing.B) {
+			for b.Loop() {
+				if _, err := Parse(text); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }
 

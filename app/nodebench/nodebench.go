@@ -38,6 +38,8 @@ type Figures struct {
 	Rounds  int             `json:"rounds"`
 	Speeds  []comparison    `json:"speeds"`
 	Memory  *memoryFigures  `json:"memory,omitempty"`
+	// Collections is the memory of small collections, by type. Memory is that of strings.
+	Collections map[string]*memoryFigures `json:"collections,omitempty"`
 }
 
 // comparison is the result for one command at one pipeline depth. Ratio (throughput), P99 (latency) and CPU (time per command) are each the median, over
@@ -83,22 +85,16 @@ func (b Options) Check() error {
 // Run starts one node of each driver and measures both. The options must have passed Check. Closing the drivers stops the nodes.
 func (b Options) Run(ctx context.Context, reference, target oracle.Driver) (f *Figures, err error) {
 	f = &Figures{Machine: machine(), Oracle: reference.Identity(), Target: target.Identity(), Clients: b.Clients, Rounds: b.Rounds}
-	var nodes [2]oracle.Node
-	for i, d := range []oracle.Driver{reference, target} {
-		if !d.Capabilities().Has(oracle.CapFresh) {
-			return nil, fmt.Errorf("%s is already running and would lose its data; name a server that slotdiff can start", d.Identity())
-		}
-		// Set the slow log to Redis's default, as a real server has it. slotdiff's other runs turn it off.
-		nodes[i], err = d.Start(ctx, oracle.NodeSpec{Name: "bench", Directives: [][2]string{{"slowlog-log-slower-than", "10000"}}})
-		if err != nil {
-			return nil, err
-		}
-		if err := load.Prepare(ctx, nodes[i]); err != nil {
-			return nil, fmt.Errorf("%s: %w", d.Identity().Short(), err)
-		}
+	drivers := [2]oracle.Driver{reference, target}
+	nodes, err := start(ctx, drivers, "bench")
+	if err != nil {
+		return nil, err
 	}
 	if b.Keys > 0 {
-		if f.Memory, err = b.memory(ctx, nodes); err != nil {
+		if f.Memory, err = b.memory(ctx, nodes, load.String); err != nil {
+			return nil, err
+		}
+		if f.Collections, err = b.collections(ctx, drivers); err != nil {
 			return nil, err
 		}
 	}
@@ -115,12 +111,51 @@ func (b Options) Run(ctx context.Context, reference, target oracle.Driver) (f *F
 	return f, nil
 }
 
-func (b Options) memory(ctx context.Context, nodes [2]oracle.Node) (m *memoryFigures, err error) {
+// start starts one node of each driver, with all slots.
+func start(ctx context.Context, drivers [2]oracle.Driver, name string) (nodes [2]oracle.Node, err error) {
+	for i, d := range drivers {
+		if !d.Capabilities().Has(oracle.CapFresh) {
+			return nodes, fmt.Errorf("%s is already running and would lose its data; name a server that slotdiff can start", d.Identity())
+		}
+		// Set the slow log to Redis's default, as a real server has it. slotdiff's other runs turn it off.
+		nodes[i], err = d.Start(ctx, oracle.NodeSpec{Name: name, Directives: [][2]string{{"slowlog-log-slower-than", "10000"}}})
+		if err != nil {
+			return nodes, err
+		}
+		if err := load.Prepare(ctx, nodes[i]); err != nil {
+			return nodes, fmt.Errorf("%s: %w", d.Identity().Short(), err)
+		}
+	}
+	return nodes, nil
+}
+
+// collections measures each type on new nodes, because a server keeps the memory of deleted keys. It leaves out a type that a server refuses.
+func (b Options) collections(ctx context.Context, drivers [2]oracle.Driver) (map[string]*memoryFigures, error) {
+	byType := map[string]*memoryFigures{}
+	for _, value := range load.Collections {
+		nodes, err := start(ctx, drivers, value.Type)
+		if err != nil {
+			return nil, err
+		}
+		m, err := b.memory(ctx, nodes, value)
+		if err == nil {
+			byType[value.Type] = m
+		} else if !errors.Is(err, load.ErrFill) {
+			return nil, err
+		}
+		if err := errors.Join(nodes[0].Stop(), nodes[1].Stop()); err != nil {
+			return nil, err
+		}
+	}
+	return byType, nil
+}
+
+func (b Options) memory(ctx context.Context, nodes [2]oracle.Node, value load.Small) (m *memoryFigures, err error) {
 	m = &memoryFigures{Keys: b.Keys}
-	if m.Oracle, err = load.Memory(ctx, nodes[0], b.Keys); err != nil {
+	if m.Oracle, err = load.Memory(ctx, nodes[0], value, b.Keys); err != nil {
 		return nil, err
 	}
-	if m.Target, err = load.Memory(ctx, nodes[1], b.Keys); err != nil {
+	if m.Target, err = load.Memory(ctx, nodes[1], value, b.Keys); err != nil {
 		return nil, err
 	}
 	m.Ratio = m.Target / m.Oracle
@@ -179,6 +214,13 @@ func (f *Figures) WriteText(w io.Writer) error {
 	}
 	if m := f.Memory; m != nil {
 		fmt.Fprintf(w, "\nresident memory for each of %d keys: %.0f and %.0f bytes, ratio %.2f\n", m.Keys, m.Oracle, m.Target, m.Ratio)
+		for _, value := range load.Collections {
+			if c := f.Collections[value.Type]; c != nil {
+				fmt.Fprintf(w, "with a %s of five elements: %.0f and %.0f bytes, ratio %.2f\n", value.Type, c.Oracle, c.Target, c.Ratio)
+			} else {
+				fmt.Fprintf(w, "with a %s of five elements: a server refuses to write it\n", value.Type)
+			}
+		}
 	}
 	return nil
 }

@@ -3,6 +3,8 @@ package bus_test
 import (
 	"bytes"
 	"errors"
+	"slices"
+	"strconv"
 	"testing"
 
 	fixture "github.com/slotdiff/slotdiff/fixtures/bus"
@@ -86,25 +88,37 @@ func FuzzBusText(f *testing.F) {
 	})
 }
 
-// BenchmarkCodec measures each operation on a PING with three gossip entries and every extension.
+// BenchmarkCodec measures each operation on a PING with every extension, and with 3 gossip entries or 30.
 func BenchmarkCodec(b *testing.B) {
-	c := fixture.Get("ping_full")
-	p, text := mustParse(b, c.Frame), []byte(c.Text)
+	for _, times := range []int{1, 10} {
+		p := mustParse(b, fixture.Get("ping_full").Frame)
+		ping := p.Body.(*bus.Ping)
+		ping.Gossip = slices.Repeat(ping.Gossip, times)
+		b.Run(strconv.Itoa(len(ping.Gossip)), func(b *testing.B) { benchmarkCodec(b, p.Seal()) })
+	}
+}
+
+func benchmarkCodec(b *testing.B, p *bus.Packet) {
+	frame := p.Append(nil)
+	text, err := p.MarshalText()
+	if err != nil {
+		b.Fatal(err)
+	}
 	var d bus.Decoder
 	var buf []byte
 	for _, op := range []struct {
 		name string
 		run  func() error
 	}{
-		{"Parse", func() error { _, err := bus.Parse(c.Frame); return err }},
-		{"Decode", func() error { _, err := d.Decode(c.Frame); return err }},
+		{"Parse", func() error { _, err := bus.Parse(frame); return err }},
+		{"Decode", func() error { _, err := d.Decode(frame); return err }},
 		{"Append", func() error { buf = p.Append(buf[:0]); return nil }},
-		{"Check", func() error { bus.Check(c.Frame); return nil }},
+		{"Check", func() error { bus.Check(frame); return nil }},
 		{"AppendText", func() (err error) { buf, err = p.AppendText(buf[:0]); return err }},
 		{"UnmarshalText", func() error { return new(bus.Packet).UnmarshalText(text) }},
 	} {
 		b.Run(op.name, func(b *testing.B) {
-			b.SetBytes(int64(len(c.Frame)))
+			b.SetBytes(int64(len(frame)))
 			b.ReportAllocs()
 			for b.Loop() {
 				if err := op.run(); err != nil {

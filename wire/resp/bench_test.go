@@ -2,6 +2,8 @@ package resp
 
 import (
 	"bytes"
+	"slices"
+	"strconv"
 	"testing"
 )
 
@@ -96,6 +98,40 @@ func BenchmarkText(b *testing.B) {
 	for b.Loop() {
 		for _, v := range all {
 			buf = v.AppendText(buf[:0])
+		}
+	}
+}
+
+// BenchmarkArray measures each operation on an array of 100 bulk strings and on one of 1,000.
+func BenchmarkArray(b *testing.B) {
+	for _, n := range []int{100, 1000} {
+		args := slices.Repeat([][]byte{[]byte("key:000000001")}, n)
+		raw := AppendCommand(nil, args...)
+		replies, commands := NewReader(&endless{b: raw}, Limits{}), NewCommandReader(&endless{b: raw}, CommandLimits{})
+		v, _, err := Parse(raw)
+		if err != nil {
+			b.Fatal(err)
+		}
+		var buf []byte
+		for _, op := range []struct {
+			name string
+			run  func() error
+		}{
+			{"Read", func() error { _, err := replies.Read(); return err }},
+			{"ReadRaw", func() error { _, err := replies.ReadRaw(); return err }},
+			{"ReadCommand", func() error { _, err := commands.ReadCommand(); return err }},
+			{"Parse", func() error { _, _, err := Parse(raw); return err }},
+			{"AppendCommand", func() error { buf = AppendCommand(buf[:0], args...); return nil }},
+			{"AppendText", func() error { buf = v.AppendText(buf[:0]); return nil }},
+		} {
+			b.Run(op.name+"/"+strconv.Itoa(n), func(b *testing.B) {
+				b.SetBytes(int64(len(raw)))
+				for b.Loop() {
+					if err := op.run(); err != nil {
+						b.Fatal(err)
+					}
+				}
+			})
 		}
 	}
 }

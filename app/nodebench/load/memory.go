@@ -52,8 +52,27 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Memory writes that many small keys and returns the growth of the process's resident memory per key. The keys are left in place.
-func Memory(ctx context.Context, n oracle.Node, keys int) (perKey float64, err error) {
+// Small is a small value, and the command that writes it.
+type Small struct {
+	Type    string // as TYPE names it
+	command string
+	args    []string // those after the key
+	reply   string
+}
+
+// String is the value of the keys that GET reads.
+var String = Small{"string", "SET", []string{Value}, "+OK\r\n"}
+
+// Collections have five elements each.
+var Collections = []Small{
+	{"list", "RPUSH", strings.Fields("a b c d e"), ":5\r\n"},
+	{"set", "SADD", strings.Fields("1 2 3 4 5"), ":5\r\n"},
+	{"hash", "HSET", strings.Fields("a 1 b 2 c xyz d 4 e 5"), ":5\r\n"},
+	{"zset", "ZADD", strings.Fields("1 a 2 b 3 c 4 d 5 e"), ":5\r\n"},
+}
+
+// Memory writes that many keys to an empty node and returns the growth of the process's resident memory per key. The keys are left in place.
+func Memory(ctx context.Context, n oracle.Node, value Small, keys int) (perKey float64, err error) {
 	c, err := client.Dial(ctx, n.Addr(), timeout)
 	if err != nil {
 		return 0, err
@@ -63,7 +82,7 @@ func Memory(ctx context.Context, n oracle.Node, keys int) (perKey float64, err e
 	if err != nil {
 		return 0, err
 	}
-	if err := fill(c, keys); err != nil {
+	if err := fill(c, value, keys); err != nil {
 		return 0, err
 	}
 	after, err := resident(ctx, c)
@@ -86,16 +105,19 @@ func Reset(ctx context.Context, n oracle.Node) error {
 			return err
 		}
 	}
-	return fill(c, Keys)
+	return fill(c, String, Keys)
 }
 
-func fill(c *client.Conn, keys int) error {
+// ErrFill reports a wrong reply to a command that writes a key.
+var ErrFill = errors.New("cannot fill the server with keys")
+
+func fill(c *client.Conn, value Small, keys int) error {
 	var b []byte
 	for i := 0; i < keys; i += window {
 		b = b[:0]
 		n := min(window, keys-i)
 		for k := range n {
-			b = resp.AppendCommandStrings(b, "SET", fmt.Sprintf("key:%012d", i+k), Value)
+			b = resp.AppendCommandStrings(b, append([]string{value.command, fmt.Sprintf("key:%012d", i+k)}, value.args...)...)
 		}
 		if err := c.Write(b); err != nil {
 			return err
@@ -105,9 +127,9 @@ func fill(c *client.Conn, keys int) error {
 		if err != nil {
 			return err
 		}
-		if len(got) != n*len("+OK\r\n") {
-			wrong, _, _ := strings.Cut(strings.ReplaceAll(string(got), "+OK\r\n", ""), "\r\n")
-			return fmt.Errorf("cannot fill the server with keys: SET returned %.200q, want +OK", wrong)
+		if len(got) != n*len(value.reply) {
+			wrong, _, _ := strings.Cut(strings.ReplaceAll(string(got), value.reply, ""), "\r\n")
+			return fmt.Errorf("%w: %s returned %.200q, want %s", ErrFill, value.command, wrong, strings.TrimSpace(value.reply))
 		}
 	}
 	return nil
