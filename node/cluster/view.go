@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"iter"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -152,14 +154,14 @@ func (n *Node) View() View {
 	for _, sh := range n.shards {
 		v.Shards = append(v.Shards, viewShard(sh, index))
 	}
-	for s := 0; s < slot.Count; {
-		owner, start := n.slots[s], s
-		for s++; s < slot.Count && n.slots[s] == owner; s++ {
-		}
-		if owner != nil {
-			v.Ranges = append(v.Ranges, OwnedRange{Start: uint16(start), End: uint16(s - 1), Owner: index[owner]})
+	for i, owner := range n.peers {
+		if owner.numSlots > 0 {
+			for first, last := range owner.owned().Ranges() {
+				v.Ranges = append(v.Ranges, OwnedRange{Start: first, End: last, Owner: i})
+			}
 		}
 	}
+	slices.SortFunc(v.Ranges, func(a, b OwnedRange) int { return cmp.Compare(a.Start, b.Start) })
 	for _, o := range n.openSlots() {
 		v.Open = append(v.Open, OpenSlot(o))
 	}
