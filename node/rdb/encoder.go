@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
-	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/listpack"
 	"github.com/slotdiff/slotdiff/node/store"
@@ -103,36 +102,45 @@ func (e *Encoder) form(o *store.Object) (kind byte, packed []byte) {
 			})
 			return typeSetIntset, newIntset(members)
 		case "listpack":
-			var elements [][]byte
-			o.Dict().All(func(m string, _ []byte) { elements = append(elements, []byte(m)) })
-			return typeSetListpack, listpack.New(elements)
+			return typeSetListpack, packDict(o.Dict(), 1)
 		}
 		return typeSet, nil
 	case store.SortedSet:
 		if encoding != "listpack" {
 			return typeZSet2, nil
 		}
-		var elements [][]byte
-		for _, m := range o.ZSet().All() {
-			elements = append(elements, []byte(m.Member), resp.FormatDouble(nil, m.Score))
+		var buf [32]byte
+		b := listpack.Open(nil)
+		for m := range o.ZSet().Range(0, o.Len()) {
+			b = listpack.Append(listpack.Append(b, []byte(m.Member)), resp.FormatDouble(buf[:0], m.Score))
 		}
-		return typeZSetListpack, listpack.New(elements)
+		return typeZSetListpack, listpack.Close(b, 2*o.Len())
 	}
-	var elements [][]byte
 	switch {
 	case encoding == "listpackex":
-		for i := range o.Dict().Len() {
-			field, value := o.Dict().At(i)
-			elements = append(elements, []byte(field), value, strconv.AppendInt(nil, o.Dict().TimeAt(i), 10))
-		}
-		return typeListpackTTL, listpack.New(elements)
+		return typeListpackTTL, packDict(o.Dict(), 3)
 	case encoding == "hashtable" && o.Dict().Next() != store.Never:
 		return typeHashTTL, nil
 	case encoding == "hashtable":
 		return typeHash, nil
 	}
-	o.Dict().All(func(field string, value []byte) { elements = append(elements, []byte(field), value) })
-	return typeHashListpack, listpack.New(elements)
+	return typeHashListpack, packDict(o.Dict(), 2)
+}
+
+// packDict returns a listpack with the first few of these for each field: its name, its value and its expiry time.
+func packDict(d *store.Dict, columns int) []byte {
+	b := listpack.Open(nil)
+	for i := range d.Len() {
+		name, value := d.At(i)
+		b = listpack.Append(b, []byte(name))
+		if columns > 1 {
+			b = listpack.Append(b, value)
+		}
+		if columns > 2 {
+			b = listpack.AppendInt(b, d.TimeAt(i))
+		}
+	}
+	return listpack.Close(b, columns*d.Len())
 }
 
 func (e *Encoder) appendBody(b []byte, o *store.Object, kind byte, packed []byte) []byte {

@@ -69,6 +69,24 @@ func TestHashEdits(t *testing.T) {
 	})
 }
 
+// An intset is in numeric order.
+func TestIntsetOrder(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	d := New().NewMembers().Dict()
+	var want, got []int64
+	for range 400 {
+		n := int64(r.Uint64()) >> r.IntN(64)
+		if d.Add(fmt.Append(nil, n)) {
+			want = append(want, n)
+		}
+	}
+	slices.Sort(want)
+	d.All(func(name string, _ []byte) { got = append(got, number(name)) })
+	if !slices.Equal(got, slices.Compact(want)) {
+		t.Errorf("%v, want %v", got, want)
+	}
+}
+
 // A sorted set behaves like a map that is sorted on demand.
 func TestSortedSetEdits(t *testing.T) {
 	scores := []float64{0, 1, -1, 0.1, 256, math.Inf(1), math.Inf(-1), math.SmallestNonzeroFloat64}

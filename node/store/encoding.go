@@ -130,17 +130,12 @@ func (d *Dict) settleHash(l *Limits) {
 	}
 }
 
-// settle converts the result of a set operation to a listpack if it fits the limits. Mirrors t_zset.c:zsetConvertToListpackIfNeeded.
 func (z *ZSet) settle(l *Limits) {
 	switch {
 	case z.Len() > l.ZSetEntries, !z.loadedPacked && z.longest() > l.ZSetValue:
 		z.convertToSkiplist()
 	case z.undecided:
-		members := z.All()
-		z.form, z.body, z.Str = packed, &body{limits: l}, nil
-		for _, m := range members {
-			z.Set(m.Member, m.Score)
-		}
+		z.fill(z.All())
 	case z.Packed():
 		z.narrow()
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -38,11 +39,23 @@ func (d *Dict) Expect(size int) {
 
 // search returns the position that a number has, or would have, in an intset.
 func (d *Dict) search(member []byte) (int, bool) {
-	n, ok := resp.ParseInt(member)
-	if !ok {
+	if _, ok := resp.ParseInt(member); !ok {
 		return 0, false
 	}
-	return sort.Find(d.Len(), func(i int) int { return cmp.Compare(n, number(d.name(i))) })
+	return sort.Find(d.Len(), func(i int) int { return compareNumbers(view(member), d.name(i)) })
+}
+
+// compareNumbers orders two intset members without parsing them. They have no leading zeros, so the longer one is further from zero.
+func compareNumbers(a, b string) int {
+	if a[0] == '-' && b[0] == '-' {
+		a, b = b, a
+	} else if a[0] == '-' || b[0] == '-' {
+		return cmp.Compare(a[0], b[0]) // the sign sorts before the digits
+	}
+	if len(a) != len(b) {
+		return len(a) - len(b)
+	}
+	return strings.Compare(a, b)
 }
 
 // number returns the value of an intset member.
@@ -87,7 +100,7 @@ func (d *Dict) Pack() {
 	}
 	w := d.widen()
 	d.form, w.index = ints, nil
-	slices.SortFunc(w.names, func(a, b string) int { return cmp.Compare(number(a), number(b)) })
+	slices.SortFunc(w.names, compareNumbers)
 	d.narrow()
 }
 

@@ -140,9 +140,10 @@ func intBytes(n int64) int {
 
 func (z *ZSet) bytes() int {
 	if z.Packed() {
+		var buf [32]byte
 		n := packedHead
 		for m := range z.Range(0, z.Len()) {
-			n += listpack.Size([]byte(m.Member)) + listpack.Size(resp.FormatDouble(nil, m.Score))
+			n += listpack.Size([]byte(m.Member)) + listpack.Size(resp.FormatDouble(buf[:0], m.Score))
 		}
 		return n
 	}

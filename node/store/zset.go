@@ -1,18 +1,28 @@
 package store
 
 import (
+	"cmp"
 	"encoding/binary"
 	"iter"
 	"math"
 	"math/bits"
 	"slices"
 	"sort"
+	"strings"
 )
 
 // Scored is a member of a sorted set.
 type Scored struct {
 	Member string
 	Score  float64 // never NaN
+}
+
+// Compare orders members as a sorted set does.
+func (a Scored) Compare(b Scored) int {
+	if a.Score != b.Score {
+		return cmp.Compare(a.Score, b.Score)
+	}
+	return strings.Compare(a.Member, b.Member)
 }
 
 func (a Scored) before(b Scored) bool {
@@ -36,7 +46,27 @@ func (db *DB) NewSortedSet(size, length int) *Object {
 	return z.Object()
 }
 
-// NewLarge returns an empty skiplist that is in no keyspace, such as Redis builds the result of a set operation in.
+// NewSortedSetOf returns a sorted set of distinct members, which is a listpack if they fit the limits. Mirrors
+// t_zset.c:zsetConvertToListpackIfNeeded.
+func (db *DB) NewSortedSetOf(members []Scored) *ZSet {
+	z := &ZSet{Kind: SortedSet, body: db.small}
+	z.fill(members)
+	return z
+}
+
+// fill replaces the members, and chooses the encoding anew.
+func (z *ZSet) fill(members []Scored) {
+	l := z.body.limits
+	z.form, z.body, z.Str = packed, &body{limits: l}, nil
+	if len(members) > l.ZSetEntries || slices.ContainsFunc(members, func(m Scored) bool { return len(m.Member) > l.ZSetValue }) {
+		z.convertToSkiplist()
+	}
+	for _, m := range members {
+		z.add(m)
+	}
+}
+
+// NewLarge returns an empty skiplist that is in no keyspace.
 func NewLarge() *ZSet { return &ZSet{Kind: SortedSet, form: table, body: &body{zset: newWideZSet()}} }
 
 // Object returns the value that z is.
@@ -140,25 +170,30 @@ func (z *ZSet) Set(member string, score float64) {
 	if l := z.body.limits; i < 0 && l != nil && (len(member) > l.ZSetValue || z.Len() >= l.ZSetEntries) {
 		z.convertToSkiplist()
 	}
-	if score == 0 && z.Packed() {
-		score = 0 // a listpack keeps integral scores as integers, which have no -0 (t_zset.c:zzlInsertAt)
-	}
-	switch w := z.body.zset; {
-	case w == nil:
-		if i >= 0 {
-			z.page().delete(i)
-		}
-		z.addToPage(Scored{member, score})
-	case i >= 0:
-		w.move(i, score)
+	switch {
+	case i < 0:
+	case z.body.zset != nil:
+		z.body.zset.move(i, z.stored(score))
+		return
 	default:
-		w.add(Scored{member, score})
+		z.page().delete(i)
 	}
+	z.add(Scored{member, score})
 }
 
-func (z *ZSet) addToPage(m Scored) {
+// stored returns a score as the encoding keeps it. A listpack keeps integral scores as integers, which have no -0 (t_zset.c:zzlInsertAt).
+func (z *ZSet) stored(score float64) float64 {
+	if score == 0 && z.Packed() {
+		return 0
+	}
+	return score
+}
+
+// add adds a new member.
+func (z *ZSet) add(m Scored) {
 	var buf [8]byte
-	if !z.page().insertPair(z.Rank(m.before), m.Member, packScore(&buf, m.Score)) {
+	m.Score = z.stored(m.Score)
+	if z.body.zset != nil || !z.page().insertPair(z.Rank(m.before), m.Member, packScore(&buf, m.Score)) {
 		z.widen().add(m)
 	}
 }

@@ -179,9 +179,10 @@ func (ks *Keyspace) order(s sorting, items [][]byte, from, end int) bool {
 		score    float64
 		position int
 	}
-	ws := make([]weighed, len(items))
+	all, ws := make([]weighed, len(items)), make([]*weighed, len(items))
 	for i, it := range items {
-		w := weighed{item: it, by: it, position: i}
+		w := &all[i]
+		*w = weighed{item: it, by: it, position: i}
 		if s.by != nil {
 			w.by = ks.byPattern(s.by, it)
 		}
@@ -196,7 +197,7 @@ func (ks *Keyspace) order(s sorting, items [][]byte, from, end int) bool {
 		}
 		ws[i] = w
 	}
-	order := func(a, b weighed) int {
+	order := func(a, b *weighed) int {
 		var r int
 		switch {
 		case !s.alpha:
@@ -213,7 +214,7 @@ func (ks *Keyspace) order(s sorting, items [][]byte, from, end int) bool {
 		}
 		return r
 	}
-	stable := func(a, b weighed) int { return cmp.Or(order(a, b), a.position-b.position) }
+	stable := func(a, b *weighed) int { return cmp.Or(order(a, b), a.position-b.position) }
 	switch {
 	case end-from == len(ws):
 		slices.SortFunc(ws, stable)

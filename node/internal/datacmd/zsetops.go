@@ -100,23 +100,25 @@ func zcombine(ks *Keyspace, c *client.Conn, op setOp, stores, count bool) {
 	if op != diff {
 		slices.SortStableFunc(src, func(a, b source) int { return cmp.Compare(a.len(), b.len()) })
 	}
-	z := store.NewLarge()
+	var members []store.Scored
 	switch op {
 	case union:
-		unite(z, src, how)
+		members = unite(src, how)
 	case inter:
-		intersect(z, src, how)
+		members = intersect(src, how)
 	case diff:
-		subtract(z, src)
+		members = subtract(src)
 	}
-	switch {
-	case stores:
-		ks.storeZSet(c, c.Argv[1], z.Undecided(), c.Cmd.Name)
-	case count:
-		c.Int(int64(z.Len()))
-	default:
-		replyScored(c, z.All(), how.scores)
+	if count {
+		c.Int(int64(len(members)))
+		return
 	}
+	slices.SortFunc(members, store.Scored.Compare)
+	if !stores {
+		replyScored(c, members, how.scores)
+		return
+	}
+	ks.storeZSet(c, c.Argv[1], ks.DB.NewSortedSetOf(members), c.Cmd.Name)
 }
 
 // parseCombination parses WEIGHTS, AGGREGATE, WITHSCORES and LIMIT or replies.
@@ -181,10 +183,10 @@ func number(f float64) float64 {
 	return f
 }
 
-// unite adds each member once, with its final score: [store.ZSet.Set] would not replace -0 by 0.
-func unite(z *store.ZSet, src []source, how combination) {
-	var members []store.Scored
-	position := map[string]int{}
+// unite needs the largest source last.
+func unite(src []source, how combination) []store.Scored {
+	least := src[len(src)-1].len()
+	members, position := make([]store.Scored, 0, least), make(map[string]int, least)
 	for _, s := range src {
 		for m := range s.members {
 			m.Score = number(s.weight * m.Score)
@@ -195,12 +197,10 @@ func unite(z *store.ZSet, src []source, how combination) {
 			}
 		}
 	}
-	for _, m := range members {
-		z.Set(m.Member, m.Score)
-	}
+	return members
 }
 
-func intersect(z *store.ZSet, src []source, how combination) {
+func intersect(src []source, how combination) (common []store.Scored) {
 members:
 	for m := range src[0].members {
 		score := number(src[0].weight * m.Score)
@@ -211,17 +211,19 @@ members:
 			}
 			score = how.aggregate(score, other*s.weight)
 		}
-		z.Set(m.Member, score)
-		if how.limit > 0 && int64(z.Len()) >= how.limit {
-			return
+		common = append(common, store.Scored{Member: m.Member, Score: score})
+		if int64(len(common)) == how.limit {
+			break
 		}
 	}
+	return common
 }
 
-func subtract(z *store.ZSet, src []source) {
+func subtract(src []source) (left []store.Scored) {
 	for m := range src[0].members {
 		if !slices.ContainsFunc(src[1:], func(s source) bool { _, in := s.score(m.Member); return in }) {
-			z.Set(m.Member, m.Score)
+			left = append(left, m)
 		}
 	}
+	return left
 }
