@@ -25,7 +25,7 @@ func failOver(t testing.TB, cluster *embedded.Cluster, master, replica string) (
 	}
 }
 
-// The timeout is so long that only the report of Stop can cause a failover, and that Redis's pause between two votes would never end.
+// The timeout is so long that only the cluster's own report can cause a failover. The third one needs a second vote about the first master.
 func TestFailoversDoNotWaitForTheNodeTimeout(t *testing.T) {
 	t.Parallel()
 	cluster := embedded.Start(t, 3, 1)

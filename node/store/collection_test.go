@@ -72,7 +72,7 @@ func TestHashEdits(t *testing.T) {
 // An intset is in numeric order.
 func TestIntsetOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	d := New().NewMembers().Dict()
+	d := New().NewSet([]byte("0"), 1).Dict()
 	var want, got []int64
 	for range 400 {
 		n := int64(r.Uint64()) >> r.IntN(64)

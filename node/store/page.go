@@ -74,7 +74,7 @@ func (p page) slice(from, to, room int) page {
 	return out
 }
 
-func (p page) clone() page { return page(slices.Clip(slices.Clone(p[:cap(p)])))[:len(p)] }
+func (p page) clone() page { return slices.Clip(slices.Clone(p[:cap(p)]))[:len(p)] }
 
 // makeRoom reports whether the page can take items of a total [cost], and moves it if necessary. It does not move if it would then hold
 // more than limit bytes, which must be far below 64 KB.

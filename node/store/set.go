@@ -25,9 +25,16 @@ func (db *DB) NewSet(member []byte, size int) *Object {
 	return d.Object()
 }
 
-// NewMembers returns an empty set for the result of a set operation. It stays an intset as long as it can.
-func (db *DB) NewMembers() *Object {
-	return &Object{Kind: Set, form: ints, body: db.small}
+// NewMembers returns an empty set for the result of a union or difference. It stays an intset as long as it can. [Dict.Pack] must follow
+// before it is stored.
+func (db *DB) NewMembers() *Object { return db.newResult(ints) }
+
+// NewCommonMembers is [DB.NewMembers] for an intersection, which is a listpack at first, even if it ends as an intset.
+func (db *DB) NewCommonMembers() *Object { return db.newResult(packed) }
+
+// newResult starts without a page, in which every added member would be compared with all others.
+func (db *DB) newResult(f form) *Object {
+	return &Object{Kind: Set, form: f, body: &body{limits: db.Limits, dict: &wideDict{}}}
 }
 
 // Expect converts a set's encoding, if necessary, before size members are added. Mirrors t_set.c:setTypeMaybeConvert.
@@ -93,14 +100,13 @@ func (d *Dict) Add(member []byte) bool {
 	return true
 }
 
-// Pack converts a set of integers to an intset, if it fits. Mirrors t_set.c:maybeConvertToIntset.
+// Pack gives a complete set its smallest form: integers become an intset, if they fit. Mirrors t_set.c:maybeConvertToIntset.
 func (d *Dict) Pack() {
-	if d.form == ints || d.Len() > d.body.limits.IntsetEntries || !d.allInts() {
-		return
+	if d.form != ints && d.Len() <= d.body.limits.IntsetEntries && d.allInts() {
+		w := d.widen()
+		d.form, w.index = ints, nil
+		slices.SortFunc(w.names, compareNumbers)
 	}
-	w := d.widen()
-	d.form, w.index = ints, nil
-	slices.SortFunc(w.names, compareNumbers)
 	d.narrow()
 }
 

@@ -36,7 +36,7 @@ func combineSets(ks *Keyspace, c *client.Conn, keys [][]byte, op setOp, dst []by
 			addAll(out.Dict(), d)
 		}
 	case inter:
-		out = ks.DB.NewSet(nil, 0) // a listpack at first, even if it ends as an intset
+		out = ks.DB.NewCommonMembers()
 		for name := range commonMembers(src) {
 			out.Dict().Add([]byte(name))
 		}
