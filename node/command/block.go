@@ -231,6 +231,9 @@ func (bl *blocking) release(c *client.Conn) *client.Wait {
 	return b
 }
 
+// namesPeriod is how often idempotent IDs are expired, in ms. Mirrors server.c:serverCron.
+const namesPeriod = 1000
+
 // Tick does the periodic work: it expires keys, times out blocked clients, ends pauses, and redirects clients blocked on a slot that is no
 // longer served. The driver calls it at least every 100 ms.
 func (e *Engine) Tick() {
@@ -243,7 +246,10 @@ func (e *Engine) Tick() {
 	e.persistence.cron()
 	e.downstream.Cron(e.clock.Mono >= e.pause.failover && e.shutdown.pending == nil)
 	e.shutdownIfReady()
-	e.DB.ExpireNames(e.clock.Now.Ms())
+	if e.clock.Mono >= e.namesDue {
+		e.DB.ExpireNames(e.clock.Now.Ms())
+		e.namesDue = e.clock.Mono.Add(namesPeriod)
+	}
 	if !e.debug.noActiveExpire {
 		e.expireDue()
 		e.serveReady() // XREADGROUP fails once its stream has expired

@@ -86,6 +86,8 @@ type Engine struct {
 	monitors []*client.Conn
 	// localExpiries are the keys that got an expiry from a client of this writable replica.
 	localExpiries map[string]struct{}
+	// namesDue is when [Engine.Tick] next expires idempotent IDs.
+	namesDue clock.Mono
 	// oom is set if memory was above maxmemory when the running command began.
 	oom bool
 	// busPort is where the bus still listens after CONFIG SET port. It is zero until then.
