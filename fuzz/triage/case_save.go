@@ -72,7 +72,7 @@ func (t *Triage) describe(f *caseCause) Finding {
 	}
 	seenSteadily := f.candidate.Stable && !f.candidate.seenOnce
 	repeatedByEngine := f.candidate.Late || f.candidate.Small || seenSteadily
-	if t.reference == refkind.OtherBuild && f.cause.fault == nil && !repeatedByEngine {
+	if t.reference == refkind.OtherBuild && f.mayBeChance() && !repeatedByEngine {
 		g.Doubt(f.tally)
 	}
 	switch asked := f.candidate.Asked; {
@@ -110,6 +110,11 @@ func (t *Triage) describe(f *caseCause) Finding {
 	}
 	t.excuseBug(&g)
 	return g
+}
+
+// mayBeChance reports whether a correct server may show the finding now and then. No timing makes one fail, or send a reply that is not RESP.
+func (f *caseCause) mayBeChance() bool {
+	return f.cause.fault == nil && !strings.Contains(f.cause.Title, ": malformed reply")
 }
 
 // provenByEngine reports whether the engine's trial of two builds has confirmed a failure that the few runs of its case have missed.
