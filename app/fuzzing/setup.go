@@ -89,6 +89,7 @@ func (s *setup) complete(ctx context.Context, opts *campaign.Options) {
 	env, t := &s.Env, &opts.Triage
 	opts.Target, opts.Corpus, opts.Own = s.Target, s.corpus, s.own
 	t.Oracle, t.Target, t.Probed = env.Oracle, env.Target, env.Probed()
+	t.Broken = env.Server.BrokenAlone(&env.Reference)
 	t.Baseline, t.Quirks, t.Bugs = env.Baseline, env.Quirks, env.Bugs
 	t.ReferenceKind, t.Unrecorded = env.ReferenceKind, env.Unrecorded
 	t.AllowNet, t.Flags = loopback.In(ctx).Nets(), append(t.Flags, transport.Flags(ctx)...)

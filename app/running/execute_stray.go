@@ -1,6 +1,7 @@
 package running
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"slices"
@@ -10,10 +11,13 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/guard"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 )
 
 // strayPrefix begins the name of a result for a failure that no case has shown.
@@ -39,10 +43,12 @@ func (r *opened) judgeStrayFailures(ctx context.Context, cases gate.Outcome, too
 			}
 		}
 	}
-	if cases.NotRun != nil || register.Of(r.suite.Oracle, r.suite.Target).Unruled() == nil && !guard.Pending() {
+	began, opts := time.Now(), r.triageOptions()
+	opts.Broken = r.unmetChecks(cases)
+	hasFailure := register.Of(r.suite.Oracle, r.suite.Target).Unruled() != nil || guard.Pending() || len(opts.Broken) > 0
+	if cases.NotRun != nil || !hasFailure {
 		return stray, nil
 	}
-	began, opts := time.Now(), r.triageOptions()
 	if opts.Dir, err = os.MkdirTemp("", "slotdiff-failures-"); err != nil {
 		return stray, err
 	}
@@ -64,6 +70,24 @@ func (r *opened) judgeStrayFailures(ctx context.Context, cases gate.Outcome, too
 		}
 	}
 	return stray, err
+}
+
+// unmetChecks returns the checks that only the target has broken in its probes, and in no case. A replay is about its own failure, and has none.
+func (r *opened) unmetChecks(cases gate.Outcome) []feature.BrokenCheck {
+	p := r.suite.Probed
+	if p == nil || r.Command != commandRun {
+		return nil
+	}
+	return slices.DeleteFunc(p.BrokenAlone(&cmp.Or(p.Reference, new(runner.Probed)).Server), func(check feature.BrokenCheck) bool {
+		return slices.ContainsFunc(cases.Results, func(res *verdict.Result) bool { return breaks(res, check.Signature) })
+	})
+}
+
+// breaks reports whether the target has the failure with a signature in a step of a result.
+func breaks(res *verdict.Result, s failure.Signature) bool {
+	return slices.ContainsFunc(res.Steps, func(st verdict.Step) bool {
+		return st.Target != nil && st.Target.Fault != nil && failure.Of(st.Target.Fault, "") == s
+	})
 }
 
 // withinMaxTime returns a context that ends when --max-time is reached. took is the part of that time that has already passed.

@@ -30,6 +30,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -104,6 +105,8 @@ type Options struct {
 	Oracle, Target oracle.Driver
 	// Probed is what the target lacks. It is nil if it lacks nothing.
 	Probed *runner.Probed
+	// Broken has the checks that only the target has broken in its probes. [Triage.Close] rules on those that no finding has.
+	Broken []feature.BrokenCheck
 	// If ReferenceKind is another build, its failures do not count, and no time is spent on confirming and reducing them.
 	ReferenceKind refkind.Kind
 	// Unrecorded is set if the reference is not one of the builds that were recorded. The table of known bugs then names its failures, but excuses

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
@@ -36,6 +37,7 @@ const noEpisode = -1
 // may be running.
 func (t *Triage) Close() error {
 	var errs []error
+	t.recordBrokenChecks()
 	for rows := t.register.Unruled(); rows != nil; rows = t.register.Unruled() { // a trial may bring up more
 		row := rows[0]
 		if t.needsTrial(row) {
@@ -44,6 +46,26 @@ func (t *Triage) Close() error {
 		t.register.Close(row)
 	}
 	return errors.Join(append(errs, t.fileFaults(nil))...)
+}
+
+// recordBrokenChecks makes a failure of each check in [Options].Broken that no input has broken, and that the baseline does not accept.
+func (t *Triage) recordBrokenChecks() {
+	for _, check := range t.opts.Broken {
+		switch {
+		case slices.ContainsFunc(t.Findings(), func(g *Finding) bool { return g.Signature == check.Signature }):
+		case t.opts.Baseline != nil && t.opts.Baseline.Listed(causeInACase(check.Message)) != "":
+		default:
+			check.Record()
+		}
+	}
+}
+
+// causeInACase returns the cause that a case would have for a failed check, which is what a baseline lists.
+func causeInACase(message string) verdict.Cause {
+	broken := &verdict.Answer{Fault: &verdict.Fault{Kind: verdict.FaultInvariant, Detail: message}}
+	c := cause.Parts(new(scenario.Case), new(verdict.Result), &verdict.Step{Verdict: verdict.Fail, Target: broken})[0]
+	c.Key = cause.Stable(c.Key)
+	return c
 }
 
 func (t *Triage) tryStray(row register.Row) judge.Trial {

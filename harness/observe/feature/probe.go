@@ -63,6 +63,8 @@ type Server struct {
 
 	// unknown has the server's refusal of an unknown subcommand, by command, and under "" that of an unknown command.
 	unknown map[string]sentence
+	// brokenChecks has those of Broken that a second probe has confirmed.
+	brokenChecks []BrokenCheck
 	// prepare is the argument of [Probe].
 	prepare func(n oracle.Node, id string) error
 }
@@ -104,6 +106,8 @@ func (s *Server) Without(features Set, why string) {
 	}
 }
 
+const probeName = "the probe of features"
+
 // probeTimeout bounds each question. They are asked concurrently, and only a server that stays silent uses it up.
 const probeTimeout = 4 * time.Second
 
@@ -113,7 +117,7 @@ const probeTimeout = 4 * time.Second
 // A crash or a hang is never taken for a missing feature, because a baseline could then accept it. The feature counts as present, and its cases
 // report the failure.
 func Probe(ctx context.Context, d oracle.Driver, prepare func(n oracle.Node, id string) error) (*Server, error) {
-	ctx = register.Probing(ctx, "the probe of features", func(ctx context.Context, d oracle.Driver) { _, _ = Probe(ctx, d, prepare) })
+	ctx = register.Probing(ctx, probeName, func(ctx context.Context, d oracle.Driver) { _, _ = Probe(ctx, d, prepare) })
 	p := &prober{driver: d, found: Server{prepare: prepare}}
 	defer p.clearSuspects(ctx)
 	found, err := p.probe(ctx)
@@ -127,6 +131,9 @@ func Probe(ctx context.Context, d oracle.Driver, prepare func(n oracle.Node, id 
 	again, err := second.probe(ctx)
 	if err == nil && !p.crashed {
 		again.Broken = keepSteady(ctx, d, found.Broken, again.Broken)
+		for _, s := range again.Broken {
+			again.brokenChecks = append(again.brokenChecks, second.brokenCheck(ctx, s))
+		}
 	}
 	return again, err
 }
@@ -237,6 +244,8 @@ type prober struct {
 	startTime, replyTime time.Duration
 	// suspects has a function for each check in [Server].Broken, which closes its entry in the register.
 	suspects []func()
+	// messages has the error of each such check.
+	messages map[failure.Signature]string
 	// byRouting are the features whose commands were only answered with a routing error.
 	byRouting Set
 }

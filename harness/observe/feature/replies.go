@@ -59,7 +59,10 @@ func (p *prober) check(ctx context.Context, without client.Missing) (all []*clie
 func (p *prober) noteBroken(ctx context.Context) {
 	for _, broken := range p.check(ctx, 0) {
 		if signature := failure.Invariant(broken.What); !slices.Contains(p.found.Broken, signature) {
-			p.found.Broken = append(p.found.Broken, signature)
+			if p.messages == nil {
+				p.messages = map[failure.Signature]string{}
+			}
+			p.found.Broken, p.messages[signature] = append(p.found.Broken, signature), broken.What
 			p.suspects = append(p.suspects, register.BuildOf(p.driver).SuspectIn(ctx, signature, ""))
 		}
 	}
