@@ -107,7 +107,9 @@ func (n *node) awaitCommand(ctx context.Context, inc *incarnation) (info probe.I
 	// The pid in INFO may be that of a proxy's backend, or from another pid namespace.
 	server := 0
 	switch {
-	case info.PID == 0 || inc.family.UsesContainers():
+	case inc.family.UsesContainers():
+	case info.PID == 0:
+		inc.family.Members() // records the server now, because a daemon that is dying no longer shows its environment
 	case info.PID == inc.cmd.Process.Pid || inc.family.Has(info.PID):
 		server = info.PID
 	case slices.ContainsFunc(proc.Listeners(info.PID), func(a netip.AddrPort) bool { return a.Port() == n.Port.Client() }):
