@@ -39,13 +39,17 @@ func (e Early) mayName(kind cause.Kind, referenceFailed bool) bool {
 	return !evidence.HidesShipped(e.Public) || kind == causekey.Divergence && !referenceFailed
 }
 
-// showReduction names a failure that has reproduced. Its cause, and so whether it fails the campaign, is certain only after its reduction.
+// showReduction names the first failure that has reproduced, unless one has been shown whole. Its cause, and so whether it fails the
+// campaign, is certain only after its reduction.
 func (r *runner) showReduction(c cause.Cause) {
-	if e := r.opts.Early; !evidence.HidesShipped(e.Public) {
-		r.progress.above("reproduced", func() {
-			e.Printer.Note(safetext.Line("fuzz " + r.eng.Name() + " has reproduced a failure, and reduces it: " + safetext.Ellipsis(c.Title, maxShown)))
-		})
+	e := r.opts.Early
+	if evidence.HidesShipped(e.Public) || r.decided.Err() != nil {
+		return
 	}
+	r.reduction.Do(func() {
+		line := "fuzz " + r.eng.Name() + " has reproduced a failure, and reduces it: " + safetext.Ellipsis(c.Title, maxShown)
+		r.progress.above(func() { e.Printer.Note(safetext.Line(line)) })
+	})
 }
 
 // showFailure prints a finding whole if it fails the campaign. line is its line in the log.
@@ -59,5 +63,5 @@ func (r *runner) showFailure(g triage.Finding, line evidence.Line) {
 	}
 	alone := Summary{Engine: r.eng.Name(), Oracle: r.state.Oracle, Target: r.state.Target, Policy: r.policy(), Findings: []*triage.Finding{&g}}
 	run := alone.asRun(nil, map[string]evidence.Line{filepath.Base(g.Dir): line})
-	r.progress.above("failed", func() { report.Failed(e.Printer, run) })
+	r.progress.above(func() { report.Failed(e.Printer, run) })
 }

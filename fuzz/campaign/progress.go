@@ -270,27 +270,18 @@ func (p *progress) seen(what string) {
 
 // line prints a line, unless findingsShown lines with the same prefix have been printed. p.mu is held.
 func (p *progress) line(sort, text string) {
-	if p.makeRoom(sort) {
+	if p.shown[sort]++; p.shown[sort] <= findingsShown {
+		p.clear()
 		fmt.Fprintln(p.w, safetext.Line(sort+" "+safetext.Cut(text, maxShown)))
 	}
 }
 
-// above lets another printer write above the status, at most findingsShown times for each sort of text.
-func (p *progress) above(sort string, write func()) {
+// above lets another printer write above the status.
+func (p *progress) above(write func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.makeRoom(sort) {
-		write()
-	}
-}
-
-// makeRoom counts one more text of a sort, and erases the status if that text is to be printed. p.mu is held.
-func (p *progress) makeRoom(sort string) bool {
-	if p.shown[sort]++; p.shown[sort] > findingsShown {
-		return false
-	}
 	p.clear()
-	return true
+	write()
 }
 
 // summary prints the end of the campaign.

@@ -53,6 +53,8 @@ type runner struct {
 	earlier, took time.Duration
 
 	effort effort.Meter
+	// reduction announces the first reduction.
+	reduction sync.Once
 
 	saving sync.Mutex // one episode at a time writes the state or the timeline
 

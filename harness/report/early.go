@@ -5,6 +5,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
@@ -35,7 +36,17 @@ func (t *terminal) failed(s *evidence.Summary) {
 	t.draw()
 }
 
-// repeats reports whether a finding has a cause of an earlier one, or shows in the same step.
+// repeats reports whether the end of a run may show a finding in one entry with an earlier one: it has the same step, cause or kind of difference.
 func (f *finding) repeats(earlier finding) bool {
-	return f.sameStep(&earlier) || slices.ContainsFunc(earlier.causes, func(cause string) bool { return slices.Contains(f.causes, cause) })
+	return f.sameStep(&earlier) || slices.ContainsFunc(f.causes, func(cause string) bool {
+		return slices.ContainsFunc(earlier.causes, func(other string) bool { return themeOf(other) == themeOf(cause) })
+	})
+}
+
+// themeOf returns what a cause has in common with the others of its group, or the cause itself if it stands alone.
+func themeOf(cause string) string {
+	if g, grouped := causekey.GroupOf(cause); grouped {
+		return g.Theme
+	}
+	return cause
 }

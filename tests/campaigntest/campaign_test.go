@@ -428,8 +428,12 @@ func TestMostSevereFirst(t *testing.T) {
 		t.Errorf("want 15 findings to be announced, the wrong routing first\n%s", text)
 	}
 	summary := regexp.MustCompile(`(?s)CHANGED GET: .*CHANGED XA: .* XI and 11 more\n`)
-	if !summary.MatchString(text) || strings.Count(text, "  replay  ") != 2 {
+	end := strings.LastIndex(text, "CHANGED GET: ")
+	if !summary.MatchString(text[end:]) || strings.Count(text[end:], "  replay  ") != 2 {
 		t.Errorf("want the wrong routing, and then one entry for all missing commands\n%s", text)
+	}
+	if strings.Count(text[:end], "  replay  ") != 2 || strings.Count(text, "has reproduced a failure") != 1 {
+		t.Errorf("want one reduction to be announced, and the same two entries to be printed before the end\n%s", text)
 	}
 }
 
