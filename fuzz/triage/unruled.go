@@ -63,7 +63,7 @@ func (t *Triage) recordBrokenChecks() {
 // causeInACase returns the cause that a case would have for a failed check, which is what a baseline lists.
 func causeInACase(message string) verdict.Cause {
 	broken := &verdict.Answer{Fault: &verdict.Fault{Kind: verdict.FaultInvariant, Detail: message}}
-	c := cause.Parts(new(scenario.Case), new(verdict.Result), &verdict.Step{Verdict: verdict.Fail, Target: broken})[0]
+	c := cause.Parts(new(scenario.Case), new(verdict.Result), &verdict.Step{Target: broken})[0]
 	c.Key = cause.Stable(c.Key)
 	return c
 }

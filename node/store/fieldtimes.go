@@ -45,7 +45,8 @@ func (d *Dict) TimeAt(i int) int64 {
 // t_hash.c:listpackExUpdateExpiry.
 func (d *Dict) SetTime(name []byte, when int64) {
 	i := d.find(name)
-	if !d.timed() && when == 0 || d.TimeAt(i) == when && (when == 0 || d.form == table) {
+	staysInPlace := when == 0 || d.form == table // a listpack moves a field that has a time, even if that is unchanged
+	if d.TimeAt(i) == when && staysInPlace {
 		return
 	}
 	d.KeepTimes()

@@ -2,13 +2,13 @@ package suite
 
 import (
 	"cmp"
+	_ "embed"
 	"math"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
@@ -33,10 +33,16 @@ const turnover = 4 * time.Second
 // Preference selects cases that are likelier to fail than others, such as those that have failed before.
 type Preference func(*scenario.Case) bool
 
-// learnedOrder has the position of each case in [fixtures.Order].
+// OrderFile lists the cases that have caught the most faults for their cost. tools/genorder writes it.
+const OrderFile = "harness/runner/suite/order.txt"
+
+//go:embed order.txt
+var orderText string
+
+// learnedOrder has the position of each case in [OrderFile].
 var learnedOrder = sync.OnceValue(func() map[string]int {
 	positions := map[string]int{}
-	for line := range strings.Lines(fixtures.Order) {
+	for line := range strings.Lines(orderText) {
 		if !strings.HasPrefix(line, "#") {
 			positions[strings.TrimSpace(line)] = len(positions)
 		}
@@ -44,7 +50,7 @@ var learnedOrder = sync.OnceValue(func() map[string]int {
 	return positions
 })
 
-// likeliest returns the indexes of the cases that are likeliest to fail: those of each preference in turn, and then the others of [fixtures.Order].
+// likeliest returns the indexes of the cases that are likeliest to fail: the cases of each preference in turn, and then the others in [OrderFile].
 // That file also orders the cases of one preference.
 func likeliest(cases []*scenario.Case, preferences []Preference) (first []int) {
 	type key struct{ preference, position int }

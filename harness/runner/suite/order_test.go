@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/tests/casetest"
 )
@@ -41,7 +40,7 @@ func TestEvenly(t *testing.T) {
 
 // Preferred cases begin first, and then those that have caught faults. A very long case begins before all of them.
 func TestLikeliestFirst(t *testing.T) {
-	listed := strings.Split(fixtures.Order, "\n")[1:]
+	listed := strings.Split(orderText, "\n")[1:]
 	names := append(slices.Repeat([]string{"test/other"}, 2*FewCases), listed[2], listed[0], "test/failed", "test/changed", listed[1], "test/long")
 	cases := make([]*scenario.Case, len(names))
 	for i, name := range names {
