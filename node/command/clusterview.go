@@ -65,6 +65,7 @@ func clusterGetKeysInSlot(e *Engine, c *client.Conn) {
 		list = e.DB.SomeKeys
 	}
 	c.Texts(list(uint16(s), n))
+	e.stats.Slots.ForgetIfUnused(int(s))
 }
 
 func clusterReplicas(e *Engine, c *client.Conn) {

@@ -89,6 +89,9 @@ func (r *Registry) FlushPushes(c *Conn) {
 	}
 }
 
+// HeldPushes returns the bytes of the pushes that wait for the end of the current command.
+func (r *Registry) HeldPushes() int { return len(r.pushes) }
+
 // PushBeforeReply is [Registry.FlushPushes] for the middle of a command. The pushes stay held back if the reply is going to be discarded.
 func (r *Registry) PushBeforeReply(c *Conn) {
 	if !c.Has(ReplyOff | ReplySkip) {

@@ -120,10 +120,6 @@ func (h *Hub) subscribe(c *client.Conn, s *space, name string) {
 func (h *Hub) notifySubscription(c *client.Conn, s *space, what string, name *string) {
 	if c.Has(client.ReplyOff | client.ReplySkip) {
 		defer h.Clients.PushTo(c)()
-		if n := h.stats.Slots.Of(c.Slot); n != nil && h.Settings.SlotStats.Net && c == h.Clients.Current {
-			start := len(c.Out)
-			defer func() { n.Out += int64(len(c.Out) - start) }()
-		}
 	}
 	c.Push(3)
 	c.Text(what)
@@ -177,7 +173,7 @@ func (h *Hub) Deliver(ch, msg []byte, shard bool) int {
 			words = 4
 		}
 		defer h.Clients.PushTo(to)()
-		if n := h.stats.Slots.Of(sharded); n != nil && h.Settings.SlotStats.Net {
+		if n := h.stats.Slots.Of(sharded); n != nil && h.Settings.SlotStats.Net && to != h.Clients.Current { // its own count with its reply
 			start := len(to.Out)
 			defer func() { n.Out += int64(len(to.Out) - start) }()
 		}

@@ -27,6 +27,17 @@ func (sl *Slots) Reset() { sl.use = nil }
 // Forget clears the metrics of a slot.
 func (sl *Slots) Forget(s int) { delete(sl.use, s) }
 
+// ForgetIfUnused clears the metrics of a slot that has no keys and that this node does not serve as a master. Redis keeps them with the
+// slot's table of keys, and frees that when it finds it empty. Mirrors server.c:kvstoreCanFreeDict.
+func (sl *Slots) ForgetIfUnused(s int) {
+	if sl.use[s] == nil || sl.DB.CountInSlot(uint16(s)) > 0 {
+		return
+	}
+	if sl.Cluster.Replica() || !sl.Cluster.Owns(uint16(s)) {
+		sl.Forget(s)
+	}
+}
+
 // Empty reports whether no slot has metrics.
 func (sl *Slots) Empty() bool { return len(sl.use) == 0 }
 
@@ -55,10 +66,18 @@ func (sl *Slots) Of(s int) *SlotUse {
 }
 
 // CountReply counts the reply bytes since the client's command began. It runs after each command of a transaction, so earlier replies are
-// counted repeatedly. Mirrors cluster_slot_stats.c:clusterSlotStatsAddNetworkBytesOutForUserClient.
+// counted repeatedly. The pushes that follow the reply count too. Mirrors
+// cluster_slot_stats.c:clusterSlotStatsAddNetworkBytesOutForUserClient.
 func (sl *Slots) CountReply(c *client.Conn) {
-	if n := sl.Of(c.Slot); n != nil && sl.Settings.SlotStats.Net && !c.Has(client.ReplyOff|client.ReplySkip) {
+	n := sl.Of(c.Slot)
+	if n == nil || !sl.Settings.SlotStats.Net {
+		return
+	}
+	if !c.Has(client.ReplyOff | client.ReplySkip) {
 		n.Out += int64(len(c.Out) - c.ReplyStart)
+	}
+	if sl.Clients.Depth == 0 {
+		n.Out += int64(sl.Clients.HeldPushes())
 	}
 }
 
@@ -101,7 +120,9 @@ func (sl *Slots) countApplied(cmd *table.Command, argv [][]byte, micros int64) {
 	if !k.Net && !k.CPU {
 		return
 	}
-	n := sl.Of(SlotOfKeys(argv, cmd.RoutingKeys(argv, nil)))
+	s := SlotOfKeys(argv, cmd.RoutingKeys(argv, nil))
+	sl.ForgetIfUnused(s) // the command has deleted the last key
+	n := sl.Of(s)
 	if n == nil {
 		return
 	}
