@@ -82,6 +82,8 @@ type stage struct {
 	c       *scenario.Case
 	node    *inprocess.Node
 	clients map[string]*command.Client
+	// unread has each connection's pushes that have followed its last reply. The runner reads them in its next step.
+	unread map[string]string
 }
 
 var id = strings.Repeat("a", 40)
@@ -101,7 +103,7 @@ func newStage(t *testing.T, c *scenario.Case) *stage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &stage{t, c, n, map[string]*command.Client{}}
+	return &stage{t, c, n, map[string]*command.Client{}, map[string]string{}}
 }
 
 // withoutBugs returns the step with a number, from 1. If it shows a bug that the node avoids, it expects the answer of a release with the fix.
@@ -145,6 +147,9 @@ func (s *stage) run() {
 			s.compare(st, s.ask(st.Actor, st.Words), expected(st, st.Words))
 		}
 	}
+	for conn, pushes := range s.unread {
+		s.t.Errorf("cases/%s: no step expects what %s has received last: %q", s.c.Path, conn, pushes)
+	}
 }
 
 // expected is the expected block of a step that sends words.
@@ -181,7 +186,15 @@ func (s *stage) ask(conn string, words []scenario.Word) []string {
 		s.node.Advance(100)
 		reply = string(s.clients[conn].Out)
 	}
-	for rest := []byte(reply); len(rest) > 0; {
+	rest := []byte(s.unread[conn] + reply)
+	delete(s.unread, conn)
+	for answered := false; len(rest) > 0; {
+		isPush := rest[0] == '>'
+		if answered && isPush {
+			s.unread[conn] = string(rest)
+			break
+		}
+		answered = !isPush
 		v, n, err := resp.Parse(rest)
 		if err != nil {
 			s.t.Fatalf("%q: %v", rest, err)
