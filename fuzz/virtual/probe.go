@@ -147,6 +147,7 @@ const ProbeRounds = 3
 
 // Probe probes both builds. The preloaded library behaves the same in every run, so a failure of the target that a later round does not show is the
 // target's own. That failure is reported, as is a failure that also shows in real time. Neither kind keeps the episodes from running in virtual time.
+// Later rounds have no breakpoints. A crash that those cause is thus reported too, and triage clears the target of it.
 func (p Pair) Probe(ctx context.Context) (got Probed) {
 	got.kind = p.Kind
 	library, err := p.Target.Probe(ctx)
@@ -157,9 +158,9 @@ func (p Pair) Probe(ctx context.Context) (got Probed) {
 	if p.Target.failsWithoutLibrary(ctx, err) {
 		err = nil
 	}
-	first := err
+	first, unarmed := err, register.BuildOf(p.Target.Driver).Breakpoints.Without(ctx)
 	for round := 1; round < ProbeRounds && p.deservesRound(ctx, err, got.Reference); round++ {
-		if library, err = p.Target.Probe(ctx); err == nil {
+		if library, err = p.Target.Probe(unarmed); err == nil {
 			p.Target.report(ctx, first)
 		}
 	}

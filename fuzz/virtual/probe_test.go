@@ -8,9 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/runenv"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/breakpoints"
 )
 
 func TestWhoIsBlamedForTheProbe(t *testing.T) {
@@ -56,5 +59,23 @@ func TestWhoIsBlamedForTheProbe(t *testing.T) {
 		if (got.Why() == nil) != row.takesTurns || (got.Library != "") != row.takesTurns || got.Blamed != row.blamed || kept != row.kept {
 			t.Errorf("%s: %+v; passed on to triage: %t", name, got, kept)
 		}
+	}
+}
+
+// Only triage can tell whether the breakpoints have caused a crash, so the probe must leave it to triage even if real time does not show it.
+func TestProbeBlamesNobodyForTheBreakpoints(t *testing.T) {
+	build := register.New().Target
+	build.Breakpoints = new(breakpoints.Set)
+	kept := false
+	target := &Build{Driver: build.Watch(toy(t, "-rdynamic")), TurnLimit: time.Minute}
+	target.Run = func(ctx context.Context, _ oracle.Driver, _ string) (string, error) {
+		if usesCommonTable := runenv.Of(ctx).BreakpointTable == ""; usesCommonTable {
+			return "", &InputError{Signature: "crash signal: trace", Report: func() { kept = true }}
+		}
+		return "", nil
+	}
+	target.FailsInRealTime = func(context.Context) bool { return false }
+	if got := (Pair{Target: target}).Probe(t.Context()); got.Why() != nil || got.Blamed || !kept {
+		t.Errorf("%+v; passed on to triage: %t", got, kept)
 	}
 }

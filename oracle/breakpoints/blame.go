@@ -17,7 +17,7 @@ func (s *Set) Cause(ctx context.Context, failure string, shows func(context.Cont
 	if s == nil || s.lines == nil {
 		return false
 	}
-	without := runenv.With(ctx, func(env *runenv.Env) { env.BreakpointTable = s.table(emptyTable) })
+	without := s.Without(ctx)
 	for range pairsOfRuns {
 		if shows(without) || ctx.Err() != nil {
 			return false
@@ -33,6 +33,14 @@ func (s *Set) Cause(ctx context.Context, failure string, shows func(context.Cont
 	s.harm.CompareAndSwap(nil, new(fmt.Errorf("the target fails with breakpoints and not without (%s)", failure)))
 	s.Off()
 	return true
+}
+
+// Without returns a context whose servers get no breakpoint. s may be nil.
+func (s *Set) Without(ctx context.Context) context.Context {
+	if s == nil {
+		return ctx
+	}
+	return runenv.With(ctx, func(env *runenv.Env) { env.BreakpointTable = s.table(emptyTable) })
 }
 
 // showsWithAll calls shows with a fresh copy of every breakpoint, even if the set is off.
