@@ -38,7 +38,7 @@ type Figures struct {
 	Rounds  int             `json:"rounds"`
 	Speeds  []comparison    `json:"speeds"`
 	Memory  *memoryFigures  `json:"memory,omitempty"`
-	// Collections is the memory of small collections, by type. Memory is that of strings.
+	// Collections is the memory of small collections, by type. The field Memory covers strings.
 	Collections map[string]*memoryFigures `json:"collections,omitempty"`
 }
 

@@ -30,7 +30,7 @@ func newActionJob(inputs map[string]string) *actionJob {
 	}
 }
 
-// actionResult is what a job leaves. code and out are those of its last script.
+// actionResult is what a job leaves. code and out are its last script's exit code and output.
 type actionResult struct {
 	code                   int
 	out, summary, evidence string

@@ -51,7 +51,7 @@ var timedCommands = []timedCommand{
 	{name: "decode", n: 5000, timed: "slotdiff decode capture.pcapng"},
 	{name: "run/built-in", timed: "slotdiff run redirect/moved_after_claim --oracle recorded"},
 	{name: "run/cases", n: 50, timed: runCases},
-	// The invariants of these cases are checked after each step, and those of the longer cases of replay only at the end.
+	// These cases check their invariants after each step. The longer cases of replay check them only at the end.
 	{name: "run/steps", n: 99, before: recordCommands, timed: "slotdiff run long.case --oracle recorded", redis: []string{"8.6"}},
 	{name: "replay", n: 2000, before: recordCommands, timed: "slotdiff replay long.case --oracle process", redis: []string{"8.6"}},
 	{name: "record", n: 100, before: importCommands, timed: "slotdiff record long.case --oracle process --dry-run", redis: []string{"8.6"}},

@@ -49,7 +49,7 @@ func (u *Union) Merge(h HLL) (ok bool) {
 	return true
 }
 
-// RaiseTo raises every register to that of a union into which h has been merged. A sparse HLL that would be longer than limit bytes becomes
+// RaiseTo raises every register to its value in a union into which h has been merged. A sparse HLL that would be longer than limit bytes becomes
 // dense.
 func (h HLL) RaiseTo(u *Union, limit int) HLL {
 	if !h.Dense() {

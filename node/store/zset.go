@@ -29,7 +29,7 @@ func (a Scored) before(b Scored) bool {
 	return a.Score < b.Score || a.Score == b.Score && a.Member < b.Member
 }
 
-// ZSet is a sorted set: members in the order of their scores, those of equal score in the order of their bytes.
+// ZSet is a sorted set. Members are ordered by score, and then by their bytes.
 //
 // Its members are in a page, in that order, unless it is a skiplist, is being loaded, or is too large for one.
 type ZSet Object

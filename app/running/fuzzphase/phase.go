@@ -160,7 +160,7 @@ func (p *phase) entryOf(episode uint64) register.Entry {
 	return register.Entry{Kind: register.KindEpisode, Input: p.name, Detail: strconv.FormatUint(episode, 10)}
 }
 
-// closeEpisodes tells the run's register which episodes have an outcome, because their trials are over. That outcome is always "equal", because a
+// closeEpisodes notes in the run's register which episodes have an outcome, because their trials are over. That outcome is always "equal", because a
 // finding is reported as a separate result.
 func (p *phase) closeEpisodes(engine series) {
 	if p.episodes == nil {

@@ -56,8 +56,9 @@ func (t *trials) try(candidates []candidate) []hit {
 	return hits
 }
 
-// foresee returns the variants that are worth running now, the most urgent first: those of the current batch that have no outcome yet, and then those
-// that the search will ask for if every guess is right. To find them, it repeats the search, with a guess in place of each missing outcome.
+// foresee returns the variants that are worth running now, the most urgent first. The current batch's variants without an outcome lead.
+// Then come the variants that the search will ask for if every guess is right. To find them, it repeats the search, with a guess in place of each
+// missing outcome.
 func (t *trials) foresee(current []variant) (open []variant) {
 	ctx, stop := context.WithCancel(t.ctx)
 	defer stop()

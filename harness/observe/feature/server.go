@@ -30,7 +30,7 @@ type Server struct {
 	ServesLate bool
 	// AnswersGet is set if a node has answered GET as it should for a key that does not exist.
 	AnswersGet bool
-	// Dialect is that of the node's answer on the bus.
+	// Dialect is the bus dialect in which the node has answered.
 	Dialect bus.Dialect
 	// MigratesSlots is set if the server has Valkey's atomic migration, CLUSTER MIGRATESLOTS.
 	MigratesSlots bool
@@ -47,9 +47,9 @@ type Server struct {
 	// Refusals are the lower-case phrases with which the server refuses unknown commands and subcommands.
 	Refusals []string
 
-	// unknown has the server's refusal of an unknown subcommand, by command, and under "" that of an unknown command.
+	// unknown has the server's refusal of an unknown subcommand, by command. The key "" has its refusal of an unknown command.
 	unknown map[string]sentence
-	// brokenChecks has those of Broken that a second probe has confirmed.
+	// brokenChecks has the checks in Broken that a second probe has confirmed.
 	brokenChecks []BrokenCheck
 	// prepare is the argument of [Probe].
 	prepare func(n oracle.Node, id string) error

@@ -8,7 +8,7 @@ type reports struct {
 	paid    clock.Mono // when the pauses for all of them will have passed
 }
 
-// dataset tells the states of the keyspace apart. The count of changes is not enough, because a save resets it.
+// dataset identifies a state of the keyspace. The count of changes is not enough, because a save resets it.
 type dataset struct {
 	changes int64
 	keys    int
