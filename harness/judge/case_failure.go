@@ -19,6 +19,8 @@ type incident struct {
 	step *verdict.Step
 	// timing is set if a busy machine may have caused the failure, as with a timeout.
 	timing bool
+	// byReference is set if the node that has failed is one of the reference's in the target's mixed cluster.
+	byReference bool
 }
 
 // failures lists a side's failures that no baseline accepts. Only a run of two builds continues after the first.
@@ -33,6 +35,7 @@ func failures(r *verdict.Result, side verdict.Source) (out []incident) {
 			continue
 		default:
 			f.Failure, f.timing = SignatureOf(r, st, side), a.Fault.Timing
+			f.byReference = cmp.Or(r.Sides[side], new(verdict.Side)).RanReference(a.Fault.Node)
 		}
 		out = append(out, f)
 	}
@@ -105,6 +108,9 @@ func (c *Case) tryFailure(ctx context.Context, o observation, f incident, accuse
 	if f.timing {
 		q.Class = c.answerClass()
 	}
+	if f.byReference && c.Pair == nil { // the target may have caused it, but then it comes again
+		q.MustReturn = true
+	}
 	if accused == verdict.Oracle {
 		q.OfReference, q.MustReturn, q.control = true, true, verdict.Target
 	}
@@ -131,6 +137,8 @@ func (c *Case) ruleOnTarget(ctx context.Context, o observation, f incident) (out
 	t := c.tryFailure(ctx, o, f, verdict.Target)
 	switch {
 	case t.Ruling == Inherited && f.Failure == failure.SetUp:
+		return outcome.Retried, t
+	case f.byReference && c.Pair == nil && t.vanished():
 		return outcome.Retried, t
 	case t.Ruling == Inherited && c.reruns.results[0].Sides[verdict.Oracle] == nil:
 		return outcome.InheritedUnsafe, t

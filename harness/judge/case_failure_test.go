@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // Either side may be the one on which a node has saved a file that it cannot load, and any node.
@@ -36,6 +37,45 @@ func TestRareCrashAtAStartIsInherited(t *testing.T) {
 		}
 		if got := c.Decide(t.Context(), run(verdict.Target, 10, "b", "same")).Steps[0].Outcome; got.IsInherited() != tc.inherited {
 			t.Errorf("%+v: %q", tc, got)
+		}
+	}
+}
+
+// A target that makes the reference's node fail only once therefore passes, as unclear.
+func TestReferenceNodeInAMixedClusterMustFailAgain(t *testing.T) {
+	crash := func(node string) *verdict.Result {
+		fault := &verdict.Fault{Kind: verdict.FaultCrash, Node: node, Detail: "signal: aborted"}
+		return &verdict.Result{
+			Verdict: verdict.Fail, Steps: []verdict.Step{{Line: 1, Verdict: verdict.Fail, Target: &verdict.Answer{Fault: fault}}},
+			Sides: map[verdict.Source]*verdict.Side{verdict.Target: {
+				Makes:    map[string]string{"a": "redis 8.6.3", "b": "slotnode 8.6.3"},
+				NodeLogs: map[string]string{"a.redis-8.6.3": "", "b": ""},
+			}},
+		}
+	}
+	pass := func(context.Context) *verdict.Result {
+		return &verdict.Result{Verdict: verdict.Pass, Steps: []verdict.Step{{Line: 1, Verdict: verdict.Pass}}}
+	}
+	for _, tc := range []struct {
+		node string
+		// returnsIn is the retry in which the node crashes again, or 0.
+		returnsIn, exit, flakyExit int
+	}{
+		{"a", 0, outcome.ExitOK, outcome.ExitInconclusive},
+		{"a", 3, outcome.ExitDifferent, outcome.ExitDifferent},
+		{"b", 0, outcome.ExitDifferent, outcome.ExitDifferent},
+	} {
+		retries := 0
+		c := Case{Retries: 3, Parallel: 1, Reference: pass, Rerun: func(ctx context.Context) *verdict.Result {
+			if retries++; retries == tc.returnsIn {
+				return crash(tc.node)
+			}
+			return pass(ctx)
+		}}
+		counts := c.Decide(t.Context(), crash(tc.node)).Counts()
+		counts.Steps.Add(outcome.Equal, 1) // a run that compares nothing is incomplete
+		if got, flaky := counts.ExitCode(outcome.Policy{}), counts.ExitCode(outcome.Policy{FailFlaky: true}); got != tc.exit || flaky != tc.flakyExit {
+			t.Errorf("%+v: exit code %d, and %d with --fail-flaky", tc, got, flaky)
 		}
 	}
 }

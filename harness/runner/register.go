@@ -50,8 +50,8 @@ func (r *run) registerFaults(ctx context.Context) {
 				continue
 			}
 			evidence, d := r.res.Sides[side.Role], side.Driver
-			log, own := evidence.NodeLogs[a.Fault.Node]
-			if !own && evidence.Makes != nil { // in a mixed cluster, the reference's nodes have their logs under other names
+			log := evidence.NodeLogs[a.Fault.Node]
+			if evidence.RanReference(a.Fault.Node) {
 				d = r.cfg.Oracle
 			}
 			register.At(ctx, st.Line)

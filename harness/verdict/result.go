@@ -187,6 +187,12 @@ type Side struct {
 	Counts map[string]map[string]int64
 }
 
+// RanReference reports whether a node of a mixed cluster has run only the reference's server. Such a node has its log under another name.
+func (s *Side) RanReference(node string) bool {
+	_, hasOwnLog := s.NodeLogs[node]
+	return s.Makes[node] != "" && !hasOwnLog
+}
+
 // Frame is one chunk of traffic between the harness and a node.
 type Frame struct {
 	At       time.Time
