@@ -185,8 +185,8 @@ type StartError struct {
 	Dir string
 }
 
-// ErrSilent is part of a [StartError] if the server listens, and has not answered in all the time that a start may take.
-var ErrSilent = errors.New("it accepts connections but does not answer PING")
+// ErrSilent is part of a [StartError] if the server hangs: it listens, and has missed so many PINGs in a row that it is not merely late.
+var ErrSilent = errors.New("it accepts connections but has answered none of its last PINGs")
 
 // OfServer reports whether a server had been started or was already running, so that it may be to blame. Otherwise the machine or the
 // driver is.

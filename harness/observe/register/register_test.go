@@ -87,6 +87,19 @@ func TestHangAtTheStartIsARefusal(t *testing.T) {
 	}
 }
 
+// The caller may start another server in its place, and never mention it.
+func TestSilentStartIsAHang(t *testing.T) {
+	for cause, want := range map[error]bool{oracle.ErrSilent: true, context.DeadlineExceeded: false} {
+		r := register.New()
+		d := r.Target.Watch(fuzztest.StartWith(faketest.New(nil), func(context.Context, oracle.NodeSpec, int) (oracle.Node, error) {
+			return nil, &oracle.StartError{Addr: netip.MustParseAddrPort("127.0.0.1:1"), Cause: cause}
+		}))
+		if _, err := d.Start(t.Context(), oracle.NodeSpec{Name: "a"}); err == nil || r.Target.Has(failure.Hang) != want {
+			t.Errorf("%v: rows %v", err, r.Unruled())
+		}
+	}
+}
+
 func TestExcuseCoversNoProbe(t *testing.T) {
 	r, s := register.New(), failure.Crash("in f")
 	r.Target.Add(t.Context(), s, "")

@@ -49,7 +49,7 @@ func (d *driver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, 
 	n.assign(ctx)
 	started, err := d.Driver.Start(ctx, spec)
 	if err != nil {
-		n.noteExit(err)
+		n.noteFailedStart(ctx, err)
 		return nil, err
 	}
 	n.Node, n.beforeStop = started, n.checkAtStop(ctx)
@@ -117,6 +117,14 @@ func (n *node) noteExit(err error) {
 	}
 }
 
+// noteFailedStart records a crash or a hang, if the error of a start is one. A caller that starts another server instead then cannot lose it.
+func (n *node) noteFailedStart(ctx context.Context, err error) {
+	n.noteExit(err)
+	if errors.Is(err, oracle.ErrSilent) && ctx.Err() == nil {
+		n.record(failure.Hang, err.Error)
+	}
+}
+
 func (n *node) noteReports(reports ...*crash.Report) {
 	for _, r := range reports {
 		if r != nil && r.Key() != "" {
@@ -157,7 +165,7 @@ func (n *node) Kill() error {
 func (n *node) Restart(ctx context.Context) error {
 	n.noteExit(n.Node.Err())
 	err := n.Node.Restart(ctx)
-	n.noteExit(err)
+	n.noteFailedStart(ctx, err)
 	return err
 }
 

@@ -33,8 +33,10 @@ func (s *side) replace(ctx context.Context, n *node) error {
 		if ctx.Err() != nil {
 			return err
 		}
-		return n.broken("%s does not start from the nodes.conf that %s wrote: %v\n%s", next.Identity().Short(),
+		fault := n.broken("%s does not start from the nodes.conf that %s wrote: %v\n%s", next.Identity().Short(),
 			n.driver.Identity().Short(), err, conf)
+		fault.Timing = !hasEnded(err)
+		return fault
 	}
 	s.install(n, live, next)
 	return nil

@@ -39,7 +39,7 @@ func (c *call) restart(ctx context.Context, op *verb.Restart) (Output, error) {
 	if err := c.side.inTurn(ctx, restart); err != nil {
 		// The case timed out between the kill and the start, which is not a crash.
 		n.down = n.down || ctx.Err() != nil && n.live.Err() == nil
-		return c.okUnless(crashAtStart(ctx, n.name, err))
+		return c.okUnless(failureAtStart(ctx, n.name, err))
 	}
 	if refused.Lines != nil {
 		return refused, nil

@@ -142,8 +142,8 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 	case err != nil:
 		return err
 	case again.Refused != nil:
-		if crash := crashAtStart(ctx, f.node.name, again.Refused); crash != again.Refused {
-			return crash
+		if failed := failureAtStart(ctx, f.node.name, again.Refused); failed != again.Refused {
+			return failed
 		}
 		fault := f.node.broken("it does not start again from the nodes.conf it wrote: %v\n%s", again.Refused, f.conf)
 		fault.Timing = !hasEnded(again.Refused)
@@ -166,7 +166,8 @@ type Restarted struct {
 // StartAgain starts a server from a saved nodes.conf, reads its id, and stops it. An error is a fault of the machine, not of the server.
 func StartAgain(ctx context.Context, start func() (oracle.Node, error), readID func(*client.Conn) (string, error)) (r Restarted, _ error) {
 	live, err := start()
-	if err != nil && !hasEnded(err) && ctx.Err() == nil {
+	mayBeLate := err != nil && !hasEnded(err) && !errors.Is(err, oracle.ErrSilent)
+	if mayBeLate && ctx.Err() == nil {
 		live, err = start() // the machine may have been busy; a second timeout counts as a hang
 	}
 	if se, ok := errors.AsType[*oracle.StartError](err); ok && !se.OfServer() {
@@ -233,8 +234,8 @@ func (s *side) restartInPlace(ctx context.Context, n *node) error {
 	if se, ok := errors.AsType[*oracle.StartError](err); err == nil || ctx.Err() != nil || ok && !se.OfServer() {
 		return err
 	}
-	if crash := crashAtStart(ctx, n.name, err); crash != err {
-		return crash
+	if failed := failureAtStart(ctx, n.name, err); failed != err {
+		return failed
 	}
 	return n.broken("it does not restart from its own state: %v", err)
 }

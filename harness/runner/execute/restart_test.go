@@ -1,11 +1,16 @@
 package execute
 
 import (
+	"context"
 	"errors"
+	"net/netip"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // A failed start is not cached. The next case that ends in this state tries again, and so does one that was waiting.
@@ -39,6 +44,20 @@ func TestProven(t *testing.T) {
 			t.Errorf("another state: %v", err)
 		}
 	})
+}
+
+func TestOnlyALateStartIsExcused(t *testing.T) {
+	for cause, isLate := range map[error]bool{context.DeadlineExceeded: true, oracle.ErrSilent: false} {
+		failed, starts := &oracle.StartError{Addr: netip.MustParseAddrPort("127.0.0.1:1"), Cause: cause}, 0
+		_, _ = StartAgain(t.Context(), func() (oracle.Node, error) { starts++; return nil, failed }, nil)
+		if isRetried := starts > 1; isRetried != isLate {
+			t.Errorf("%v: %d starts from a saved file", cause, starts)
+		}
+		_, err := new(side).failedStart(t.Context(), nil, "a", failed)
+		if f, ok := errors.AsType[*faultError](err); !ok || f.Kind != verdict.FaultHang || f.Timing != isLate {
+			t.Errorf("%v: the start of a case's node gives %#v", cause, err)
+		}
+	}
 }
 
 func TestShapeIgnoresOnlyNamesAndNumbers(t *testing.T) {

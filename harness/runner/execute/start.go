@@ -109,10 +109,10 @@ func (s *side) failedStart(ctx context.Context, driver oracle.Driver, name strin
 	switch {
 	case !isStart || !start.OfServer() || ctx.Err() != nil:
 		return Output{}, err
+	case errors.Is(err, oracle.ErrSilent), exited && exit.Crashed:
+		return Output{}, failureAtStart(ctx, name, err)
 	case !exited:
 		return Output{}, &faultError{verdict.Fault{Kind: verdict.FaultHang, Node: name, Detail: err.Error(), Timing: true}}
-	case exit.Crashed:
-		return Output{}, crashAtStart(ctx, name, err)
 	}
 	s.trace.note(err.Error())
 	s.names.Set(name, names.Identity{Addr: start.Addr, Bus: start.Bus})
@@ -145,10 +145,15 @@ func (s *side) accepted(directives [][2]string, server *feature.Server) [][2]str
 	return slices.DeleteFunc(slices.Clone(directives), func(d [2]string) bool { return plan.IsTuning(d[0], d[1]) && !server.Takes(d[0]) })
 }
 
-// crashAtStart returns a [faultError] for a crash if err says that the server crashed, and otherwise err.
-func crashAtStart(ctx context.Context, node string, err error) error {
-	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && exit.Crashed && ctx.Err() == nil {
+// failureAtStart returns a [faultError] if err says that the server has crashed or hangs, and otherwise err.
+func failureAtStart(ctx context.Context, node string, err error) error {
+	exit, exited := errors.AsType[*oracle.ExitError](err)
+	switch {
+	case ctx.Err() != nil:
+	case exited && exit.Crashed:
 		return &faultError{verdict.Fault{Kind: verdict.FaultCrash, Node: node, Detail: err.Error()}}
+	case errors.Is(err, oracle.ErrSilent):
+		return &faultError{verdict.Fault{Kind: verdict.FaultHang, Node: node, Detail: err.Error()}}
 	}
 	return err
 }

@@ -22,6 +22,9 @@ const patience = 1500 * time.Millisecond
 // maxRefusals is how often a server must call PING unknown before that is its answer. It may listen before it has registered its commands.
 const maxRefusals = 30
 
+// maxMisses is how many PINGs in a row a server that listens must miss before it hangs. That takes ten seconds, half of the limit for a start.
+const maxMisses = 5
+
 // Wait describes the wait for one server.
 type Wait struct {
 	Addr        netip.AddrPort
@@ -71,7 +74,7 @@ func (w Wait) Await(ctx context.Context) error {
 
 // poll pings the server until the outcome is final, and keeps the reason why it is not ready in reason.
 func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
-	likely, refusals := w.Likely, 0
+	likely, refusals, misses := w.Likely, 0, 0
 	for pause := 4 * time.Millisecond; ; pause = min(pause*5/4, 50*time.Millisecond) {
 		select {
 		case <-likely:
@@ -80,7 +83,7 @@ func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %w", *reason.Load(), endOf(ctx))
 		}
-		before := reason.Swap(&oracle.ErrSilent) // for as long as the PING takes
+		before := reason.Swap(new(silence(misses))) // for as long as the PING takes
 		err := ping(ctx, w.Addr, w.HasPassword)
 		if errors.Is(err, errUnknown) {
 			refusals++
@@ -90,12 +93,23 @@ func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
 			return nil
 		case err == nil || errors.Is(err, ErrUnusable):
 			return err
-		case errors.Is(err, errNoConnection) || ctx.Err() != nil && !errors.Is(err, oracle.ErrSilent): // it was interrupted, which proves nothing
+		case errors.Is(err, errNoConnection) || ctx.Err() != nil && !errors.Is(err, errNoAnswer): // it was interrupted, which proves nothing
 			reason.Store(before)
+		case errors.Is(err, errNoAnswer):
+			misses++
 		default:
+			misses = 0
 			reason.Store(&err)
 		}
 	}
+}
+
+// silence is the reason why a server is not ready while a PING is under way, after it has missed so many others in a row.
+func silence(misses int) error {
+	if misses < maxMisses {
+		return errNoAnswer
+	}
+	return oracle.ErrSilent
 }
 
 // endOf is the error of a context that has ended, also if a timeout of package clock has ended its parent.

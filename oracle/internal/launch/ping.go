@@ -15,7 +15,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
-	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -62,6 +61,7 @@ func AddressInUse(output string) bool {
 var (
 	ErrNotListening = errors.New("nothing listens on 127.0.0.1:{port}")
 	errNoConnection = errors.New("no connection was made in time")
+	errNoAnswer     = errors.New("it accepts connections but does not answer PING")
 	errCloses       = errors.New("it closes the connection instead of answering PING")
 	errLoading      = errors.New("it answers PING with LOADING")
 	errUnknown      = errors.New("it does not know PING")
@@ -94,7 +94,7 @@ func ping(ctx context.Context, addr netip.AddrPort, hasPassword bool) error {
 	case failed && op.Op == "dial" && op.Timeout():
 		return errNoConnection
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
-		return oracle.ErrSilent
+		return errNoAnswer
 	case err != nil:
 		return errCloses
 	case !v.IsError():
