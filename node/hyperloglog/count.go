@@ -8,9 +8,7 @@ type histogram [1 << width]int
 // Count estimates the number of distinct elements added. ok is false if a sparse HLL is corrupt.
 func (h HLL) Count() (n uint64, ok bool) {
 	if h.Dense() {
-		var u Union
-		u.Merge(h)
-		return u.Count(), true
+		return countDense((*[denseSize]byte)(h)), true
 	}
 	var ranks histogram
 	if !h.runs(func(_, length int, rank byte) { ranks[rank] += length }) {
@@ -20,18 +18,20 @@ func (h HLL) Count() (n uint64, ok bool) {
 }
 
 // Count estimates the number of distinct elements in the merged HLLs.
-func (u *Union) Count() uint64 {
+func (u *Union) Count() uint64 { return countDense(&u.dense) }
+
+func countDense(h *[denseSize]byte) uint64 {
 	var lanes [8]histogram // neighbors often have the same rank, and would wait for each other's increment
-	for i := 0; i < Registers; i += len(lanes) {
-		r := (*[len(lanes)]byte)(u[i:])
-		lanes[0][r[0]]++
-		lanes[1][r[1]]++
-		lanes[2][r[2]]++
-		lanes[3][r[3]]++
-		lanes[4][r[4]]++
-		lanes[5][r[5]]++
-		lanes[6][r[6]]++
-		lanes[7][r[7]]++
+	for g := range groups {
+		v := group(h, g)
+		lanes[0][v&rankMask]++
+		lanes[1][v>>width&rankMask]++
+		lanes[2][v>>(2*width)&rankMask]++
+		lanes[3][v>>(3*width)&rankMask]++
+		lanes[4][v>>(4*width)&rankMask]++
+		lanes[5][v>>(5*width)&rankMask]++
+		lanes[6][v>>(6*width)&rankMask]++
+		lanes[7][v>>(7*width)&rankMask]++
 	}
 	var ranks histogram
 	for i := range lanes {

@@ -15,6 +15,7 @@ const (
 	indexBits = 14
 	rankBits  = 64 - indexBits // the bits of a hash that remain after the register index
 	width     = 6              // bits of a dense register
+	rankMask  = 1<<width - 1
 
 	headerSize = 16
 	denseSize  = headerSize + Registers*width/8
@@ -108,15 +109,14 @@ func (h HLL) register(i int) byte {
 	if shift > 8-width {
 		v |= b[1] << (8 - shift)
 	}
-	return v & (1<<width - 1)
+	return v & rankMask
 }
 
 func (h HLL) setRegister(i int, rank byte) {
-	const mask = 1<<width - 1
 	b, shift := h[headerSize+i*width/8:], i*width%8
-	b[0] = b[0]&^(mask<<shift) | rank<<shift
+	b[0] = b[0]&^(rankMask<<shift) | rank<<shift
 	if shift > 8-width {
-		b[1] = b[1]&^(mask>>(8-shift)) | rank>>(8-shift)
+		b[1] = b[1]&^(rankMask>>(8-shift)) | rank>>(8-shift)
 	}
 }
 
@@ -128,12 +128,7 @@ func (h HLL) MakeDense() (_ HLL, ok bool) {
 	out := make(HLL, denseSize)
 	copy(out, h[:headerSize])
 	out[4] = dense
-	ok = h.runs(func(from, length int, rank byte) {
-		for i := from; i < from+length && rank > 0; i++ {
-			out.setRegister(i, rank)
-		}
-	})
-	if !ok {
+	if !out.raiseToRuns(h) {
 		return h, false
 	}
 	return out, true

@@ -2,51 +2,64 @@ package hyperloglog
 
 import "encoding/binary"
 
-// Union holds the highest rank of every register.
-type Union [Registers]byte
+// Union holds the highest rank of every register, in the layout of a dense HLL. The zero Union is empty.
+type Union struct {
+	dense  [denseSize]byte
+	filled bool // a register may be above zero
+}
 
-// Dense registers are converted eight at a time: six bytes of an HLL are one word of a Union.
+// Dense registers are handled eight at a time, in the low 48 bits of a word.
 const (
 	groups     = Registers / 8
 	groupBytes = width
+	topBits    = 0x820820820820 // the highest bit of each register of a group
 )
 
-// widen moves the eight registers in the low 48 bits of a word to a byte each.
-func widen(v uint64) uint64 {
-	v = v&0x0000000000ffffff | v<<8&0x00ffffff00000000
-	v = v&0x00000fff00000fff | v<<4&0x0fff00000fff0000
-	return v&0x003f003f003f003f | v<<2&0x3f003f003f003f00
+// group returns eight registers of a dense HLL. The word that it reads ends with them, so that the last group is in bounds.
+func group(h *[denseSize]byte, g int) uint64 {
+	return binary.LittleEndian.Uint64(h[headerSize+g*groupBytes-2:]) >> 16
 }
 
-// narrow is the inverse of widen.
-func narrow(v uint64) uint64 {
-	v = v&0x003f003f003f003f | v&0x3f003f003f003f00>>2
-	v = v&0x00000fff00000fff | v&0x0fff00000fff0000>>4
-	return v&0x0000000000ffffff | v&0x00ffffff00000000>>8
+// higher returns the larger of each pair of registers in two groups.
+func higher(a, b uint64) uint64 {
+	lowAtLeast := (a | topBits) - (b &^ topBits) // no register borrows from the next
+	atLeast := (lowAtLeast ^ (lowAtLeast^a)&(a^b)) & topBits
+	return b ^ (a^b)&(atLeast<<1-atLeast>>(width-1))
 }
 
-// maxBytes returns the larger of each pair of bytes. All must be below 128.
-func maxBytes(a, b uint64) uint64 {
-	const high = 0x8080808080808080
-	atLeast := ((a | high) - b) & high
-	return b ^ (a^b)&(atLeast-atLeast>>7)
-}
+func (u *Union) hll() HLL { return u.dense[:] }
 
 // Merge adds an HLL. It returns false if h is corrupt.
 func (u *Union) Merge(h HLL) (ok bool) {
-	if !h.Dense() {
-		return h.runs(func(from, length int, rank byte) {
-			for i := from; rank > 0 && i < from+length; i++ {
-				u[i] = max(u[i], rank)
-			}
-		})
-	}
-	le, all := binary.LittleEndian, (*[denseSize]byte)(h)
-	for g := range groups {
-		packed := le.Uint64(all[headerSize+g*groupBytes-2:]) >> 16 // the word ends with the group, so that the last one is in bounds
-		le.PutUint64(u[g*8:], maxBytes(le.Uint64(u[g*8:]), widen(packed)))
+	switch {
+	case !h.Dense():
+		u.filled = true
+		return u.hll().raiseToRuns(h)
+	case u.filled:
+		raiseGroups(&u.dense, (*[denseSize]byte)(h))
+	default:
+		u.dense, u.filled = [denseSize]byte(h), true
 	}
 	return true
+}
+
+// raiseGroups raises the registers of one dense HLL to those of another. It runs backward, so that it never reads a word that overlaps
+// what it has just written, which would stall the processor.
+func raiseGroups(to, from *[denseSize]byte) {
+	for g := groups - 1; g >= 0; g-- {
+		v, at := higher(group(to, g), group(from, g)), headerSize+g*groupBytes
+		binary.LittleEndian.PutUint32(to[at:], uint32(v))
+		binary.LittleEndian.PutUint16(to[at+4:], uint16(v>>32))
+	}
+}
+
+// raiseToRuns raises the registers of a dense HLL to those of a sparse one. It returns false if that is corrupt.
+func (h HLL) raiseToRuns(of HLL) (ok bool) {
+	return of.runs(func(from, length int, rank byte) {
+		for i := from; rank > 0 && i < from+length; i++ {
+			h.setRegister(i, max(h.register(i), rank))
+		}
+	})
 }
 
 // RaiseTo raises every register to its value in a union into which h has been merged. A sparse HLL that would be longer than limit bytes becomes
@@ -55,19 +68,19 @@ func (h HLL) RaiseTo(u *Union, limit int) HLL {
 	if !h.Dense() {
 		var own Union
 		own.Merge(h)
-		for i := 0; i < Registers && !h.Dense(); i++ {
-			if u[i] > own[i] {
-				h, _, _ = h.Raise(i, u[i], limit)
+		for g := 0; g < groups && !h.Dense(); g++ {
+			if group(&u.dense, g) == group(&own.dense, g) {
+				continue
+			}
+			for i := 8 * g; i < 8*(g+1); i++ {
+				if rank := u.hll().register(i); rank > own.hll().register(i) {
+					h, _, _ = h.Raise(i, rank, limit)
+				}
 			}
 		}
 	}
 	if h.Dense() {
-		le, all := binary.LittleEndian, (*[denseSize]byte)(h)
-		for g := range groups {
-			packed, to := narrow(le.Uint64(u[g*8:])), all[headerSize+g*groupBytes:][:groupBytes]
-			le.PutUint32(to, uint32(packed))
-			le.PutUint16(to[4:], uint16(packed>>32))
-		}
+		copy(h[headerSize:], u.dense[headerSize:])
 	}
 	return h
 }

@@ -12,7 +12,8 @@ func TestRaiseTo(t *testing.T) {
 	const limit = 3000
 	r := rand.New(rand.NewPCG(1, 2))
 	for round := range 60 {
-		var u, want Union
+		var u Union
+		want := make([]byte, Registers)
 		var h HLL
 		for range 2 {
 			h = New()
@@ -22,7 +23,7 @@ func TestRaiseTo(t *testing.T) {
 				h, _, _ = h.Raise(i, rank, limit)
 				want[i] = max(want[i], rank)
 			}
-			if !u.Merge(h) || u != want {
+			if !u.Merge(h) || !bytes.Equal(u.hll().Registers(), want) {
 				t.Fatalf("round %d: the union is wrong", round)
 			}
 		}
@@ -32,6 +33,19 @@ func TestRaiseTo(t *testing.T) {
 		}
 		if got := h.RaiseTo(&u, limit); !bytes.Equal(got, model) {
 			t.Fatalf("round %d: the result is wrong", round)
+		}
+	}
+}
+
+func TestHigher(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 10_000 {
+		a, b, want := r.Uint64()>>16, r.Uint64()>>16, uint64(0)
+		for shift := 0; shift < 8*width; shift += width {
+			want |= max(a>>shift&rankMask, b>>shift&rankMask) << shift
+		}
+		if got := higher(a, b); got != want {
+			t.Fatalf("%x and %x give %x, want %x", a, b, got, want)
 		}
 	}
 }
