@@ -20,11 +20,8 @@ const (
 )
 
 // New returns a listpack of the given elements.
-func New(elements [][]byte) []byte { return NewIn(Open(nil), elements) }
-
-// NewIn is [New] in the memory of buf, as far as that has room.
-func NewIn(buf []byte, elements [][]byte) []byte {
-	b := append(buf[:0], make([]byte, Head)...)
+func New(elements [][]byte) []byte {
+	b := Open(nil)
 	for _, el := range elements {
 		b = Append(b, el)
 	}
@@ -39,6 +36,9 @@ func Open(b []byte) []byte {
 	return b[:len(b)-1]
 }
 
+// Reopen starts a new listpack in the memory of buf, which may be nil. Close must follow.
+func Reopen(buf []byte) []byte { return append(buf[:0], make([]byte, Head)...) }
+
 // Close terminates a listpack and updates its header. added is the number of elements appended since Open.
 func Close(b []byte, added int) []byte {
 	b = append(b, end)
@@ -50,13 +50,15 @@ func Close(b []byte, added int) []byte {
 
 // Append adds an element to an open listpack. Mirrors listpack.c:lpEncodeGetType.
 func Append(b, el []byte) []byte {
-	if n, ok := resp.ParseInt(el); ok {
-		return AppendInt(b, n)
+	if mayBeInt(el) {
+		if n, ok := resp.ParseInt(el); ok {
+			return AppendInt(b, n)
+		}
 	}
 	at := len(b)
 	switch n := len(el); {
 	case n < 64:
-		b = append(b, 0x80|byte(n))
+		return append(append(append(b, 0x80|byte(n)), el...), byte(n+1))
 	case n < 4096:
 		b = append(b, 0xe0|byte(n>>8), byte(n))
 	default:
@@ -64,6 +66,18 @@ func Append(b, el []byte) []byte {
 	}
 	b = append(b, el...)
 	return appendBack(b, len(b)-at)
+}
+
+// mayBeInt rules out most strings without parsing them.
+func mayBeInt(el []byte) bool { return len(el) > 0 && el[0] <= '9' }
+
+// AppendScore adds the score of a sorted set's member to an open listpack. Mirrors t_zset.c:zzlInsertAt.
+func AppendScore(b []byte, score float64) []byte {
+	if n := int32(score); float64(n) == score && n != 0 { // zero may be negative
+		return AppendInt(b, int64(n))
+	}
+	var buf [32]byte
+	return Append(b, resp.FormatDouble(buf[:0], score))
 }
 
 // AppendInt adds an integer to an open listpack. Mirrors listpack.c:lpEncodeIntegerGetType.
@@ -83,7 +97,7 @@ func AppendInt(b []byte, n int64) []byte {
 	default:
 		b = binary.LittleEndian.AppendUint64(append(b, 0xf4), uint64(n))
 	}
-	return appendBack(b, len(b)-at)
+	return append(b, byte(len(b)-at))
 }
 
 // appendBack appends the size of the preceding element, so that the listpack can be read backward. Mirrors listpack.c:lpEncodeBacklen,

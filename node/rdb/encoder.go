@@ -18,7 +18,8 @@ type Encoder struct {
 	Compress bool
 
 	lzf     *compressor
-	scratch []byte
+	scratch []byte // memory for compressed strings
+	pack    []byte // memory for listpacks and intsets
 }
 
 // NewEncoder returns an encoder with the default settings of Redis.
@@ -66,13 +67,8 @@ func (e *Encoder) compress(s []byte) (packed []byte, ok bool) {
 	if e.lzf == nil {
 		e.lzf = &compressor{}
 	}
-	if need := len(s) + lzfLiterals; cap(e.scratch) < need {
-		e.scratch = make([]byte, 0, need)
-	}
 	packed, ok = e.lzf.compress(e.scratch[:0], s, len(s)-4)
-	if e.scratch = packed[:0]; cap(packed) > chunk {
-		e.scratch = nil
-	}
+	e.scratch = reusable(packed)
 	return packed, ok
 }
 
@@ -82,7 +78,7 @@ func (e *Encoder) Append(b []byte, o *store.Object) []byte {
 	return e.appendBody(append(b, kind), o, kind, body)
 }
 
-// form returns the RDB type of o and, for a packed encoding, its bytes.
+// form returns the RDB type of o and, for a packed encoding, its bytes, which are valid until the next call.
 func (e *Encoder) form(o *store.Object) (kind byte, packed []byte) {
 	encoding := o.EncodingName(&e.Limits)
 	switch o.Kind {
@@ -95,41 +91,35 @@ func (e *Encoder) form(o *store.Object) (kind byte, packed []byte) {
 	case store.Set:
 		switch encoding {
 		case "intset":
-			var members []int64
-			o.Dict().All(func(m string, _ []byte) {
-				n, _ := resp.ParseInt([]byte(m))
-				members = append(members, n)
-			})
-			return typeSetIntset, newIntset(members)
+			return typeSetIntset, e.packInts(o.Dict())
 		case "listpack":
-			return typeSetListpack, packDict(o.Dict(), 1)
+			return typeSetListpack, e.packDict(o.Dict(), 1)
 		}
 		return typeSet, nil
 	case store.SortedSet:
 		if encoding != "listpack" {
 			return typeZSet2, nil
 		}
-		var buf [32]byte
-		b := listpack.Open(nil)
+		b := listpack.Reopen(e.pack)
 		for m := range o.ZSet().Range(0, o.Len()) {
-			b = listpack.Append(listpack.Append(b, []byte(m.Member)), resp.FormatDouble(buf[:0], m.Score))
+			b = listpack.AppendScore(listpack.Append(b, []byte(m.Member)), m.Score)
 		}
-		return typeZSetListpack, listpack.Close(b, 2*o.Len())
+		return typeZSetListpack, e.reuse(listpack.Close(b, 2*o.Len()))
 	}
 	switch {
 	case encoding == "listpackex":
-		return typeListpackTTL, packDict(o.Dict(), 3)
+		return typeListpackTTL, e.packDict(o.Dict(), 3)
 	case encoding == "hashtable" && o.Dict().Next() != store.Never:
 		return typeHashTTL, nil
 	case encoding == "hashtable":
 		return typeHash, nil
 	}
-	return typeHashListpack, packDict(o.Dict(), 2)
+	return typeHashListpack, e.packDict(o.Dict(), 2)
 }
 
 // packDict returns a listpack with the first few of these for each field: its name, its value and its expiry time.
-func packDict(d *store.Dict, columns int) []byte {
-	b := listpack.Open(nil)
+func (e *Encoder) packDict(d *store.Dict, columns int) []byte {
+	b := listpack.Reopen(e.pack)
 	for i := range d.Len() {
 		name, value := d.At(i)
 		b = listpack.Append(b, []byte(name))
@@ -140,7 +130,13 @@ func packDict(d *store.Dict, columns int) []byte {
 			b = listpack.AppendInt(b, d.TimeAt(i))
 		}
 	}
-	return listpack.Close(b, columns*d.Len())
+	return e.reuse(listpack.Close(b, columns*d.Len()))
+}
+
+// reuse returns packed, and keeps its memory for the next value.
+func (e *Encoder) reuse(packed []byte) []byte {
+	e.pack = reusable(packed)
+	return packed
 }
 
 func (e *Encoder) appendBody(b []byte, o *store.Object, kind byte, packed []byte) []byte {
@@ -182,22 +178,22 @@ const safeNode = 8192
 // appendQuicklist writes the nodes of a list.
 func (e *Encoder) appendQuicklist(b []byte, o *store.Object) []byte {
 	nodes := 0
-	var out, node []byte
-	e.ListNodes(o, func(items [][]byte, plain bool) {
+	start := len(b)
+	e.ListNodes(o, func(node []byte, plain bool) {
 		nodes++
 		if plain {
-			out = e.appendString(appendLength(out, nodePlain), items[0])
+			b = appendLength(b, nodePlain)
 		} else {
-			node = listpack.NewIn(node, items)
-			out = e.appendString(appendLength(out, nodePacked), node)
+			b = appendLength(b, nodePacked)
 		}
+		b = e.appendString(b, node)
 	})
-	return append(appendLength(b, uint64(nodes)), out...)
+	return slices.Insert(b, start, appendLength(nil, uint64(nodes))...)
 }
 
-// ListNodes calls each for every quicklist node that the list would have if its items had been pushed to the tail one by one. A plain node
-// is a single large item outside of a listpack. The items must not be retained. Mirrors quicklist.c:quicklistPushTail.
-func (e *Encoder) ListNodes(o *store.Object, each func(items [][]byte, plain bool)) {
+// ListNodes calls each for every quicklist node that the list would have if its items had been pushed to the tail one by one. A node is a
+// listpack or, if it is plain, a single large item. It must not be retained. Mirrors quicklist.c:quicklistPushTail.
+func (e *Encoder) ListNodes(o *store.Object, each func(node []byte, plain bool)) {
 	most, bytes := math.MaxInt, safeNode
 	if n := e.Limits.ListSize; n >= 0 {
 		most = max(n, 1)
@@ -211,27 +207,36 @@ func (e *Encoder) ListNodes(o *store.Object, each func(items [][]byte, plain boo
 	if o.EncodingName(&e.Limits) == "listpack" {
 		most, bytes, plain = math.MaxInt, math.MaxInt, math.MaxInt64
 	}
-	row := make([][]byte, 0, min(o.Len(), most, safeNode/8))
-	size := 7
+	node, items := listpack.Reopen(e.pack), 0
 	end := func() {
-		if len(row) > 0 {
-			each(row, false)
-			row, size = row[:0], 7
+		if items > 0 {
+			node = listpack.Close(node, items)
+			each(node, false)
+			node, items = listpack.Reopen(node), 0
 		}
 	}
 	for _, it := range o.AllItems() {
 		if int64(len(it)) >= plain {
 			end()
-			each([][]byte{it}, true)
+			each(it, true)
 			continue
 		}
-		if len(row) > 0 && (size+len(it)+8 > bytes || len(row) == most) {
+		if closed := len(node) + 1; closed+len(it)+8 > bytes || items == most {
 			end()
 		}
-		row = append(row, it)
-		size += listpack.Size(it)
+		node = listpack.Append(node, it)
+		items++
 	}
 	end()
+	e.pack = reusable(node)
+}
+
+// reusable returns a buffer emptied, or nil if it is too large to keep.
+func reusable(b []byte) []byte {
+	if cap(b) > chunk {
+		return nil
+	}
+	return b[:0]
 }
 
 // AppendDump appends the payload that DUMP answers. Mirrors cluster.c:createDumpPayload.

@@ -251,3 +251,10 @@ func (w *Writer) End() (size int64, err error) {
 
 // SetOutput changes the destination. It must be called before anything is written.
 func (w *Writer) SetOutput(to io.Writer) { w.to = to }
+
+func b2i(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc64"
 	"io"
 	"strconv"
 )
@@ -18,11 +17,6 @@ type Error struct {
 
 func (e *Error) Error() string { return fmt.Sprintf("offset %d: %s", e.Offset, e.Reason) }
 func (e *Error) Unwrap() error { return e.Err }
-
-// crcTable is that of Redis's CRC64 (Jones), reflected.
-var crcTable = crc64.MakeTable(0x95ac9329ac4bc9b5)
-
-func checksum(sum uint64, b []byte) uint64 { return ^crc64.Update(^sum, crcTable, b) }
 
 // input reads the primitives of RDB. It reports bad input by a panic with an *Error, which the package's exported functions recover and
 // return.

@@ -1,6 +1,10 @@
 package rdb
 
-import "math"
+import (
+	"encoding/binary"
+	"math"
+	"math/bits"
+)
 
 // The limits of LZF: the lengths of a literal run and of a back reference, and a reference's distance.
 const (
@@ -27,42 +31,20 @@ func (z *compressor) compress(out, b []byte, limit int) (packed []byte, ok bool)
 	}
 	base := z.base // an entry for the first offset counts as empty, as in liblzf
 	z.base += uint32(len(b))
-	hash := func(i int) uint32 {
-		h := uint32(b[i])<<16 | uint32(b[i+1])<<8 | uint32(b[i+2])
-		return (h>>(24-lzfHashBits) - h*5) & (1<<lzfHashBits - 1)
-	}
 	start := len(out)
-	out = append(out, 0) // the length of the first run
-	lit := 0             // bytes of the run
-	literal := func(c byte) {
-		out = append(out, c)
-		if lit++; lit == lzfLiterals {
-			out[len(out)-lit-1] = byte(lit - 1)
-			lit = 0
-			out = append(out, 0)
-		}
-	}
-	i := 0
+	pending, i := 0, 0 // b[pending:i] are literals that have not been appended
 	for i < len(b)-2 {
-		slot := &z.seen[hash(i)]
+		next := threeAt(b, i)
+		slot := &z.seen[lzfHash(next)]
 		known, ref := *slot > base, int(*slot-base)
 		*slot = base + uint32(i)
 		back := i - ref - 1
-		if !known || back >= lzfBack || b[ref] != b[i] || b[ref+1] != b[i+1] || b[ref+2] != b[i+2] {
-			if len(out)-start >= limit {
-				return out[:start], false
-			}
-			literal(b[i])
+		if !known || back >= lzfBack || threeAt(b, ref) != next {
 			i++
 			continue
 		}
-		if len(out)-start-b2i(lit == 0)+4 >= limit {
+		if out = appendLiterals(out, b[pending:i]); len(out)-start+4 >= limit {
 			return out[:start], false
-		}
-		if lit == 0 {
-			out = out[:len(out)-1]
-		} else {
-			out[len(out)-lit-1] = byte(lit - 1)
 		}
 		n := matching(b[ref:], b[i:])
 		if code := n - 2; code < 7 {
@@ -70,49 +52,57 @@ func (z *compressor) compress(out, b []byte, limit int) (packed []byte, ok bool)
 		} else {
 			out = append(out, byte(back>>8+7<<5), byte(code-7), byte(back))
 		}
-		lit = 0
-		out = append(out, 0)
-		if i += n; i >= len(b)-2 {
-			break
+		i += n
+		pending = i
+		if i < len(b)-2 {
+			last := binary.BigEndian.Uint32(b[i-2:])
+			z.seen[lzfHash(last>>8)] = base + uint32(i-2)
+			z.seen[lzfHash(last)] = base + uint32(i-1)
 		}
-		z.seen[hash(i-2)] = base + uint32(i-2)
-		z.seen[hash(i-1)] = base + uint32(i-1)
 	}
-	if len(out)-start+3 > limit {
+	if n := i - pending; len(out)-start+n+n/lzfLiterals+4 > limit {
 		return out[:start], false
 	}
-	for ; i < len(b); i++ {
-		literal(b[i])
+	return appendLiterals(out, b[pending:]), true
+}
+
+// threeAt returns the three bytes at an offset as a number.
+func threeAt(b []byte, i int) uint32 {
+	b = b[i : i+3]
+	return uint32(b[0])<<16 | uint32(b[1])<<8 | uint32(b[2])
+}
+
+// lzfHash hashes the lowest three bytes of v.
+func lzfHash(v uint32) uint32 { return (v>>(24-lzfHashBits) - v*5) & (1<<lzfHashBits - 1) }
+
+// appendLiterals appends b in runs, each after its length.
+func appendLiterals(out, b []byte) []byte {
+	if len(b) == 1 { // the usual case between two references, which is not worth a call to copy
+		return append(out, 0, b[0])
 	}
-	if lit == 0 {
-		return out[:len(out)-1], true
+	for len(b) > 0 {
+		n := min(len(b), lzfLiterals)
+		out, b = append(append(out, byte(n-1)), b[:n]...), b[n:]
 	}
-	out[len(out)-lit-1] = byte(lit - 1)
-	return out, true
+	return out
 }
 
 // matching returns the length of the common prefix of two texts whose first three bytes match. If 16 more bytes remain, liblzf compares
-// them without a bounds check, and so finds a match one byte longer than it otherwise would.
+// them without a bounds check, and so may find a longer match than it otherwise would.
 func matching(ref, at []byte) int {
-	n, most := 2, min(len(at)-2, lzfRef)
+	n, most := 3, min(len(at)-2, lzfRef)
 	if most > 16 {
-		for n < 18 {
-			if n++; ref[n] != at[n] {
-				return n
-			}
+		most = max(most, n+16)
+	}
+	for ; n+8 <= most; n += 8 {
+		if differ := binary.LittleEndian.Uint64(ref[n:]) ^ binary.LittleEndian.Uint64(at[n:]); differ != 0 {
+			return n + bits.TrailingZeros64(differ)/8
 		}
 	}
-	for n++; n < most && ref[n] == at[n]; {
+	for n < most && ref[n] == at[n] {
 		n++
 	}
 	return n
-}
-
-func b2i(b bool) int {
-	if b {
-		return 1
-	}
-	return 0
 }
 
 // expand undoes compress. The result must be size bytes long. Memory grows with the input, not with size.

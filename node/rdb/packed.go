@@ -6,6 +6,8 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/listpack"
+	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // unpack returns the elements of a listpack, or a description of its defect.
@@ -18,9 +20,14 @@ func unpack(b []byte) (elements [][]byte, wrong string) {
 	return elements, wrong
 }
 
-// newIntset sorts members and returns them as an intset. Mirrors intset.c.
-func newIntset(members []int64) []byte {
-	slices.Sort(members)
+// packInts returns a set of integers as an intset. Mirrors intset.c.
+func (e *Encoder) packInts(d *store.Dict) []byte {
+	members := make([]int64, d.Len())
+	for i := range members {
+		name, _ := d.At(i)
+		members[i], _ = resp.ParseInt([]byte(name))
+	}
+	slices.Sort(members) // a set that has never been in a keyspace may be in any order
 	size := 2
 	if n := len(members); n > 0 {
 		switch lo, hi := members[0], members[n-1]; {
@@ -30,14 +37,12 @@ func newIntset(members []int64) []byte {
 			size = 4
 		}
 	}
-	b := binary.LittleEndian.AppendUint32(nil, uint32(size))
+	b := binary.LittleEndian.AppendUint32(e.pack, uint32(size))
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(members)))
 	for _, m := range members {
-		for i := range size {
-			b = append(b, byte(m>>(8*i)))
-		}
+		b = binary.LittleEndian.AppendUint64(b, uint64(m))[:len(b)+size]
 	}
-	return b
+	return e.reuse(b)
 }
 
 // intset returns the members of an intset, or a description of its defect. Mirrors intset.c:intsetValidateIntegrity.

@@ -27,7 +27,7 @@ func (e *Encoder) appendStream(b []byte, s *stream.Stream) []byte {
 		b = appendLength(b, uint64(g.Read))
 		b = appendLength(b, uint64(g.Pending.Len()))
 		g.Pending.From(stream.ID{}, func(p *stream.Pending) bool {
-			b = append(b, p.ID.Bytes()...)
+			b = p.ID.AppendBytes(b)
 			millis(p.Delivered)
 			b = appendLength(b, uint64(p.Count))
 			return true
@@ -39,7 +39,7 @@ func (e *Encoder) appendStream(b []byte, s *stream.Stream) []byte {
 			millis(c.Seen)
 			millis(c.Active)
 			b = appendLength(b, uint64(c.Pending.Len()))
-			c.Pending.From(stream.ID{}, func(p *stream.Pending) bool { b = append(b, p.ID.Bytes()...); return true })
+			c.Pending.From(stream.ID{}, func(p *stream.Pending) bool { b = p.ID.AppendBytes(b); return true })
 		}
 	}
 	b = appendLength(appendLength(b, uint64(s.Duration)), uint64(s.MaxEntries))

@@ -55,8 +55,11 @@ func (id ID) Append(b []byte) []byte {
 func (id ID) String() string { return string(id.Append(nil)) }
 
 // Bytes returns the saved form of the ID, which sorts bytewise. Mirrors t_stream.c:streamEncodeID.
-func (id ID) Bytes() []byte {
-	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, id.MS), id.Seq)
+func (id ID) Bytes() []byte { return id.AppendBytes(nil) }
+
+// AppendBytes appends [ID.Bytes] to b.
+func (id ID) AppendBytes(b []byte) []byte {
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, id.MS), id.Seq)
 }
 
 // ParseID is the inverse of Bytes.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
-	"github.com/slotdiff/slotdiff/node/listpack"
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
@@ -56,13 +55,9 @@ func (ks *Keyspace) DebugObject(c *client.Conn) {
 		o, o.EncodingName(ks.DB.Limits), length, (ks.now()/1000-ks.DB.Idle(o))&(1<<24-1), ks.DB.Idle(o))
 	if o.EncodingName(ks.DB.Limits) == "quicklist" {
 		nodes, size := 0, 0
-		encoder.ListNodes(o, func(items [][]byte, plain bool) {
+		encoder.ListNodes(o, func(node []byte, _ bool) {
 			nodes++
-			if plain {
-				size += len(items[0])
-			} else {
-				size += len(listpack.New(items))
-			}
+			size += len(node)
 		})
 		text += fmt.Sprintf(" ql_nodes:%d ql_avg_node:%.2f ql_listpack_max:%d ql_compressed:%d ql_uncompressed_size:%d",
 			nodes, float64(o.Len())/float64(nodes), ks.DB.Limits.ListSize, cstr.BoolInt(o.Compressed()), size)
