@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/HdrHistogram/hdrhistogram-go"
-
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
@@ -20,7 +18,7 @@ type CommandStats struct {
 	name                    string
 	Calls, Rejected, Failed int64
 	Micros                  int64
-	latency                 *hdrhistogram.Histogram // in nanoseconds; nil until a call is tracked
+	latency                 *latencies // nil until a call is tracked
 }
 
 // Applied counts a command of the master's stream.
@@ -32,12 +30,6 @@ func (s *Stats) Applied(cmd *table.Command, argv [][]byte, micros int64) {
 	s.Commands++
 	s.CommandMicros += micros
 }
-
-// Range and precision of a command's latencies (server.h:LATENCY_HISTOGRAM_MIN_VALUE and following).
-const (
-	leastLatency, mostLatency = 1, 1_000_000_000
-	latencyDigits             = 2
-)
 
 // RecordDuration charges a call's duration to the command and to its slot. Mirrors the end of server.c:call.
 func (s *Stats) RecordDuration(c *client.Conn, n *CommandStats, micros int64) {
@@ -53,9 +45,9 @@ func (s *Stats) RecordDuration(c *client.Conn, n *CommandStats, micros int64) {
 	}
 	if s.Settings.LatencyTracking {
 		if n.latency == nil {
-			n.latency = hdrhistogram.New(leastLatency, mostLatency, latencyDigits)
+			n.latency = newLatencies()
 		}
-		_ = n.latency.RecordValue(min(max(micros*1000, leastLatency), mostLatency)) // it is in range
+		n.latency.record(micros * 1000)
 	}
 	if c.CPUSlot != client.NoSlot && s.Settings.SlotStats.CPU {
 		if u := s.Slots.Of(c.CPUSlot); u != nil {
@@ -86,7 +78,7 @@ func (s *Stats) InfoLatencies(add func(string, any)) {
 		}
 		var shown []string
 		for _, p := range s.Settings.LatencyPercentiles {
-			shown = append(shown, fmt.Sprintf("p%s=%.3f", p.Text, float64(cmd.latency.ValueAtPercentile(p.Value))/1000))
+			shown = append(shown, fmt.Sprintf("p%s=%.3f", p.Text, float64(cmd.latency.fine.ValueAtPercentile(p.Value))/1000))
 		}
 		add("latency_percentiles_usec_"+cmd.name, strings.Join(shown, ","))
 	}

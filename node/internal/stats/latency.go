@@ -1,7 +1,6 @@
 package stats
 
 import (
-	"math/bits"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
@@ -111,30 +110,18 @@ func latencyHistogram(s *Stats, c *client.Conn) {
 // latency.c:fillCommandCDF.
 func replyDistribution(c *client.Conn, n *CommandStats) {
 	c.Map(2)
-	c.IntField("calls", n.latency.TotalCount())
+	c.IntField("calls", n.latency.fine.TotalCount())
 	c.Text("histogram_usec")
-	bars := n.latency.Distribution()
 	c.DeferredAs(c.Map, func() (buckets int) {
 		count := int64(0)
-		for level := int64(1024); len(bars) > 0 && level <= 2*mostLatency; level *= 2 {
-			before := count
-			for len(bars) > 0 && bars[0].From <= level {
-				count += bars[0].Count
-				bars = bars[1:]
-			}
-			if count > before {
-				c.Int(highestEquivalent(level) / 1000)
+		for level, calls := range &n.latency.levels {
+			if calls > 0 {
+				count += calls
+				c.Int(levelEnd(level) / 1000)
 				c.Int(count)
 				buckets++
 			}
 		}
 		return buckets
 	})
-}
-
-// highestEquivalent returns the highest value in v's bucket of a histogram with [latencyDigits].
-func highestEquivalent(v int64) int64 {
-	const subBuckets = 256 // the power of two above 2 * 10^latencyDigits
-	size := int64(1) << max(0, bits.Len64(uint64(v)|(subBuckets-1))-bits.Len64(subBuckets-1))
-	return v/size*size + size - 1
 }
