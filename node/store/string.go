@@ -25,7 +25,7 @@ func NewString(key, val []byte) *Object {
 // SetString is Put with a copy of val. It reuses the memory of the existing string, unless that is much too large.
 func (db *DB) SetString(key, val []byte, expire int64) {
 	o := db.find(key)
-	if o == nil || o.Kind != String || len(db.snapshots) > 0 || cap(o.Str) < len(val) || cap(o.Str) > 2*len(val)+room {
+	if !db.reusable(o, len(val)) {
 		db.Put(key, NewString(key, val), expire)
 		return
 	}
@@ -37,4 +37,18 @@ func (db *DB) SetString(key, val []byte, expire int64) {
 	if o.expire != expire {
 		db.SetExpire(o, expire)
 	}
+}
+
+// reusable reports whether a value, which may be nil, is a string whose memory can be overwritten with size bytes and is not much too large.
+func (db *DB) reusable(o *Object, size int) bool {
+	return o != nil && o.Kind == String && len(db.snapshots) == 0 && size <= cap(o.Str) && cap(o.Str) <= 2*size+room
+}
+
+// Recycle returns size bytes of any content, for a string that the caller is about to put under a key. They may be the memory of the key's
+// present value, which must not be read afterward.
+func (db *DB) Recycle(key []byte, size int) []byte {
+	if o := db.find(key); size > room && db.reusable(o, size) { // a shorter string may be part of its object
+		return o.Str[:size]
+	}
+	return make([]byte, size)
 }

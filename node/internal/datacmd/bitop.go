@@ -1,6 +1,8 @@
 package datacmd
 
 import (
+	"bytes"
+	"crypto/subtle"
 	"encoding/binary"
 	"slices"
 	"strings"
@@ -11,79 +13,108 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// bitOps combine the source strings, of which there is at least one, into a new string of the longest one's size. DIFF, DIFF1 and ANDOR
-// combine the first with the OR of the rest.
-var bitOps = map[string]func(src [][]byte, size int) []byte{
-	"and":   func(src [][]byte, size int) []byte { return fold(andInto, src, size) },
-	"or":    func(src [][]byte, size int) []byte { return fold(orInto, src, size) },
-	"xor":   func(src [][]byte, size int) []byte { return fold(xorInto, src, size) },
-	"not":   func(src [][]byte, size int) []byte { return invert(padded(src[0], size)) },
-	"diff":  func(src [][]byte, size int) []byte { return andInto(invert(fold(orInto, src[1:], size)), src[0]) },
-	"diff1": func(src [][]byte, size int) []byte { return clearInto(fold(orInto, src[1:], size), src[0]) },
-	"andor": func(src [][]byte, size int) []byte { return andInto(fold(orInto, src[1:], size), src[0]) },
-	"one": func(src [][]byte, size int) []byte {
-		seen, again, both := padded(src[0], size), make([]byte, size), make([]byte, size)
-		for _, s := range src[1:] {
-			copy(both, seen)
-			orInto(again, andInto(both, s))
-			orInto(seen, s)
-		}
-		return clearInto(seen, again)
-	},
+// bitOps combine the source strings, of which there is at least one, into out. No source is longer than out, or overlaps it. DIFF, DIFF1
+// and ANDOR combine the first with the OR of the rest.
+var bitOps = map[string]func(out []byte, src [][]byte){
+	"and":   func(out []byte, src [][]byte) { fold(and, out, src) },
+	"or":    func(out []byte, src [][]byte) { fold(or, out, src) },
+	"xor":   func(out []byte, src [][]byte) { fold(xor, out, src) },
+	"not":   func(out []byte, src [][]byte) { not(out, src[0]) },
+	"diff":  func(out []byte, src [][]byte) { andNot(out, src[0], anyOf(out, src[1:])) },
+	"diff1": func(out []byte, src [][]byte) { andNot(out, anyOf(out, src[1:]), src[0]) },
+	"andor": func(out []byte, src [][]byte) { and(out, src[0], anyOf(out, src[1:])) },
+	"one":   exactlyOne,
 }
 
-// padded returns a copy of s that zeros extend to a size.
-func padded(s []byte, size int) []byte {
-	if len(s) == size {
-		return slices.Clone(s) // which does not clear the memory first
+func fold(op func(out, a, b []byte), out []byte, src [][]byte) {
+	if len(src) == 1 {
+		pad(out, src[0])
+		return
 	}
-	out := make([]byte, size)
-	copy(out, s)
+	op(out, src[0], src[1])
+	for _, s := range src[2:] {
+		op(out, out, s)
+	}
+}
+
+// anyOf returns the OR of the sources. If there are several, it is computed in out.
+func anyOf(out []byte, src [][]byte) []byte {
+	if len(src) == 1 {
+		return src[0]
+	}
+	fold(or, out, src)
 	return out
 }
 
-func fold(into func(dst, src []byte) []byte, src [][]byte, size int) []byte {
-	out := padded(src[0], size)
+func exactlyOne(out []byte, src [][]byte) {
+	if len(src) <= 2 {
+		fold(xor, out, src)
+		return
+	}
+	pad(out, src[0])
+	again, both := make([]byte, len(out)), make([]byte, len(out))
 	for _, s := range src[1:] {
-		into(out, s)
+		and(both, out, s)
+		or(again, again, both)
+		or(out, out, s)
 	}
-	return out
+	andNot(out, out, again)
 }
 
-// The following functions change dst and return it. src counts as padded with zeros to the length of dst.
+// pad copies s to out, and clears the rest of out.
+func pad(out, s []byte) { clear(out[copy(out, s):]) }
 
-func orInto(dst, src []byte) []byte    { return gate{dst: ones, src: ones, both: ones}.apply(dst, src) }
-func xorInto(dst, src []byte) []byte   { return gate{dst: ones, src: ones}.apply(dst, src) }
-func clearInto(dst, src []byte) []byte { return gate{dst: ones, both: ones}.apply(dst, src) }
-func invert(dst []byte) []byte         { return gate{one: ones, dst: ones}.apply(dst, dst) }
+// The following functions write all of out, which may be one of their operands. An operand counts as padded with zeros to the length of out.
 
-func andInto(dst, src []byte) []byte {
-	clear(dst[len(src):])
-	return gate{both: ones}.apply(dst, src)
+func and(out, a, b []byte) { clear(out[gate{}.apply(out, a, b):]) }
+
+func andNot(out, a, b []byte) {
+	n := gate{b: ones}.apply(out, a, b)
+	pad(out[n:], a[n:])
 }
 
-// gate is a function of two bits, as the XOR of some of the terms 1, dst, src and dst AND src. A field is [ones] if its term is included.
-// One loop can thus apply any such function to whole words, without a call or a branch.
-type gate struct{ one, dst, src, both uint64 }
+func or(out, a, b []byte)  { copyLonger(out, a, b, gate{a: ones, b: ones, out: ones}.apply(out, a, b)) }
+func xor(out, a, b []byte) { copyLonger(out, a, b, subtle.XORBytes(out, a, b)) }
+
+// copyLonger fills out from offset n on, where the shorter operand ends.
+func copyLonger(out, a, b []byte, n int) {
+	if len(a) == n {
+		a = b
+	}
+	pad(out[n:], a[n:])
+}
+
+// not needs an operand as long as out.
+func not(out, a []byte) {
+	for len(a) > 0 {
+		n := subtle.XORBytes(out, a, without[0])
+		out, a = out[n:], a[n:]
+	}
+}
+
+// gate is an AND whose operands and result are inverted if their field is [ones]. One loop can thus apply several functions to whole
+// words, without a call or a branch.
+type gate struct{ a, b, out uint64 }
 
 const ones = ^uint64(0)
 
-func (g gate) of(dst, src uint64) uint64 { return g.one ^ src&g.src ^ dst&(g.dst^src&g.both) }
+func (g gate) of(a, b uint64) uint64 { return (a^g.a)&(b^g.b) ^ g.out }
 
-// apply replaces the first len(src) bytes of dst, and returns dst.
-func (g gate) apply(dst, src []byte) []byte {
-	le, i := binary.LittleEndian, 0
-	for ; i+32 <= len(src); i += 32 {
-		d, s := (*[32]byte)(dst[i:]), (*[32]byte)(src[i:])
-		le.PutUint64(d[0:], g.of(le.Uint64(d[0:]), le.Uint64(s[0:])))
-		le.PutUint64(d[8:], g.of(le.Uint64(d[8:]), le.Uint64(s[8:])))
-		le.PutUint64(d[16:], g.of(le.Uint64(d[16:]), le.Uint64(s[16:])))
-		le.PutUint64(d[24:], g.of(le.Uint64(d[24:]), le.Uint64(s[24:])))
+// apply writes as many bytes of out as the shorter operand has, and returns that number.
+func (g gate) apply(out, a, b []byte) int {
+	le, i, n := binary.LittleEndian, 0, min(len(a), len(b))
+	out, a, b = out[:n:n], a[:n:n], b[:n:n]
+	for ; i+32 <= n; i += 32 {
+		to, x, y := (*[32]byte)(out[i:i+32]), (*[32]byte)(a[i:i+32]), (*[32]byte)(b[i:i+32])
+		le.PutUint64(to[0:], g.of(le.Uint64(x[0:]), le.Uint64(y[0:])))
+		le.PutUint64(to[8:], g.of(le.Uint64(x[8:]), le.Uint64(y[8:])))
+		le.PutUint64(to[16:], g.of(le.Uint64(x[16:]), le.Uint64(y[16:])))
+		le.PutUint64(to[24:], g.of(le.Uint64(x[24:]), le.Uint64(y[24:])))
 	}
-	for ; i < len(src); i++ {
-		dst[i] = byte(g.of(uint64(dst[i]), uint64(src[i])))
+	for ; i < n; i++ {
+		out[i] = byte(g.of(uint64(a[i]), uint64(b[i])))
 	}
-	return dst
+	return n
 }
 
 // bitOp mirrors bitops.c:bitopCommand. Shorter strings are zero-padded.
@@ -115,7 +146,13 @@ func bitOp(ks *Keyspace, c *client.Conn) {
 	}
 	var o *store.Object
 	if size > 0 {
-		o = &store.Object{Str: op(src, size), Encoding: store.Raw}
+		o = &store.Object{Encoding: store.Raw}
+		if slices.ContainsFunc(c.Argv[3:], func(k []byte) bool { return bytes.Equal(k, c.Argv[2]) }) {
+			o.Str = make([]byte, size)
+		} else {
+			o.Str = ks.DB.Recycle(c.Argv[2], size)
+		}
+		op(o.Str, src)
 	}
 	ks.storeResult(c.Argv[2], o, event.String, "set")
 	c.Int(int64(size))

@@ -19,14 +19,18 @@ func TestBitOps(t *testing.T) {
 	for range 100 {
 		src, size := make([][]byte, 2+r.IntN(3)), 0
 		for i := range src {
-			for range r.IntN(100) {
+			for range r.IntN(3 * skipBlock) {
 				src[i] = append(src[i], byte(r.Uint32()))
 			}
 			size = max(size, len(src[i]))
 		}
 		for name, op := range bitOps {
-			out := op(src, size)
-			for i := range size * 8 {
+			out := bytes.Repeat([]byte{0xa5}, size)
+			if name == "not" { // it has only one source
+				out = out[:len(src[0])]
+			}
+			op(out, src)
+			for i := range len(out) * 8 {
 				first, rest := bitAt(src[0], i), 0
 				for _, s := range src[1:] {
 					rest += bitAt(s, i)
@@ -50,7 +54,7 @@ func TestBitOps(t *testing.T) {
 				case "andor":
 					want = first == 1 && rest > 0
 				}
-				if len(out) != size || bitAt(out, i) == 1 != want {
+				if bitAt(out, i) == 1 != want {
 					t.Fatalf("%s of %x: bit %d of %x is wrong", name, src, i, out)
 				}
 			}

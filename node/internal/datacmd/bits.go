@@ -119,9 +119,15 @@ func rangeUnit(c *client.Conn, i int) (unit int64, ok bool) {
 
 func onesIn(b []byte) (n int) {
 	le := binary.LittleEndian
-	for ; len(b) >= 32; b = b[32:] {
-		n += bits.OnesCount64(le.Uint64(b)) + bits.OnesCount64(le.Uint64(b[8:]))
-		n += bits.OnesCount64(le.Uint64(b[16:])) + bits.OnesCount64(le.Uint64(b[24:]))
+	for ; len(b) >= 64; b = b[64:] {
+		n += bits.OnesCount64(le.Uint64(b[0:]))
+		n += bits.OnesCount64(le.Uint64(b[8:]))
+		n += bits.OnesCount64(le.Uint64(b[16:]))
+		n += bits.OnesCount64(le.Uint64(b[24:]))
+		n += bits.OnesCount64(le.Uint64(b[32:]))
+		n += bits.OnesCount64(le.Uint64(b[40:]))
+		n += bits.OnesCount64(le.Uint64(b[48:]))
+		n += bits.OnesCount64(le.Uint64(b[56:]))
 	}
 	for _, x := range b {
 		n += bits.OnesCount8(x)
