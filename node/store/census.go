@@ -17,6 +17,8 @@ type census struct {
 	sizes Sizes
 	// expiryHigh and expiryLow are the sums of the upper and lower 32 bits of all expiry times. One sum would overflow.
 	expiryHigh, expiryLow int64
+	// buckets is the size of all indexes.
+	buckets int
 	// last is the object that was found or stored last, or nil. It is in the DB. It saves Resized a lookup.
 	last *Object
 }

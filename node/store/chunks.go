@@ -23,11 +23,18 @@ type chunks struct {
 type chunk struct {
 	prev, next *chunk
 	page
+	shared bool // a chunk of another list may have the same page
+}
+
+// edit returns the page for a change.
+func (c *chunk) edit() *page {
+	c.unshare(&c.shared)
+	return &c.page
 }
 
 // takes reports whether the chunk, which may be nil, has or can make room for an item.
 func (c *chunk) takes(item []byte) bool {
-	return c != nil && c.len() < chunkItems && c.makeRoom(cost(len(item)), chunkBytes)
+	return c != nil && c.len() < chunkItems && c.edit().makeRoom(cost(len(item)), chunkBytes)
 }
 
 // join makes two chunks neighbors. Nil stands for an end of the list.
@@ -103,7 +110,7 @@ func (l *chunks) insertBetween(prev, next *chunk, item []byte) {
 func (l *chunks) delete(i int) []byte {
 	c, at := l.find(i)
 	item := c.item(at)
-	c.delete(at)
+	c.edit().delete(at)
 	l.lost(c, item, 1)
 	return item
 }
@@ -124,7 +131,7 @@ func (l *chunks) remove(item []byte, most int, fromTail bool) (removed int) {
 		c = l.tail
 	}
 	for c != nil && removed < most {
-		n := c.remove(item, most-removed, fromTail)
+		n := c.edit().remove(item, most-removed, fromTail)
 		l.lost(c, item, n)
 		removed += n
 		if fromTail {
@@ -154,11 +161,12 @@ func (l *chunks) walk(i, n, step int, yield func(int, []byte) bool) {
 	}
 }
 
-// clone returns a copy. It only reads l.
+// clone returns a copy that shares the pages of l until either list changes them.
 func (l *chunks) clone() *chunks {
 	out := &chunks{len: l.len, packed: l.packed}
 	for c := l.head; c != nil; c = c.next {
-		out.link(out.tail, &chunk{page: c.clone()}, nil)
+		c.shared = true
+		out.link(out.tail, &chunk{page: c.page, shared: true}, nil)
 	}
 	return out
 }

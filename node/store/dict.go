@@ -31,7 +31,7 @@ func NewDict(kind Kind) *Dict { return &Dict{Kind: kind, body: &body{dict: &wide
 // Object returns the value that d is.
 func (d *Dict) Object() *Object { return (*Object)(d) }
 
-func (d *Dict) page() *page { return d.Object().page() }
+func (d *Dict) page() page { return d.Object().page() }
 
 // Len returns the number of fields.
 func (d *Dict) Len() int {
@@ -103,8 +103,8 @@ func (d *Dict) Set(name, val []byte) bool {
 // replace gives the field at a position a copy of val.
 func (d *Dict) replace(i int, val []byte) {
 	name, old := d.At(i)
-	if d.body.dict == nil && d.page().insertPair(i, name, val) {
-		d.page().delete(i + 1)
+	if d.body.dict == nil && d.Object().edit().insertPair(i, name, val) {
+		d.Object().edit().delete(i + 1)
 		return
 	}
 	w := d.widen()
@@ -114,7 +114,7 @@ func (d *Dict) replace(i int, val []byte) {
 
 // insert adds a copy of a new field at a position.
 func (d *Dict) insert(at int, name, val []byte) {
-	if d.body.dict == nil && d.page().insertPair(at, view(name), val) {
+	if d.body.dict == nil && d.Object().edit().insertPair(at, view(name), val) {
 		return
 	}
 	d.widen()
@@ -159,7 +159,7 @@ func (d *Dict) Delete(name []byte) bool {
 func (d *Dict) removeAt(i int) {
 	w := d.body.dict
 	if w == nil {
-		d.page().delete(i)
+		d.Object().edit().delete(i)
 		return
 	}
 	w.entryBytes -= d.entryBytes(d.At(i))
@@ -188,7 +188,7 @@ func (d *Dict) removeAt(i int) {
 // widen moves the fields out of their page, if they are in one.
 func (d *Dict) widen() *wideDict {
 	if d.body.dict == nil {
-		p := *d.page()
+		p := d.page()
 		d.Str, d.body = nil, &body{limits: d.body.limits, dict: &wideDict{}}
 		for i := range p.len() {
 			name, val := p.pair(i)

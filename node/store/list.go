@@ -87,7 +87,7 @@ func (o *Object) Slice(from, to int) [][]byte {
 // Insert adds a copy of item before item i of a list.
 func (o *Object) Insert(i int, item []byte) {
 	if o.body.list == nil {
-		if p := o.page(); p.len() < longList && p.makeRoom(cost(len(item)), chunkBytes) {
+		if p := o.edit(); p.len() < longList && p.makeRoom(cost(len(item)), chunkBytes) {
 			p.insert(i, item)
 			return
 		}
@@ -102,7 +102,7 @@ func (o *Object) delete(i int) []byte {
 		return l.delete(i)
 	}
 	item := o.page().item(i)
-	o.page().delete(i)
+	o.edit().delete(i)
 	return item
 }
 
@@ -129,7 +129,7 @@ func (o *Object) Remove(item []byte, most int, fromTail bool) (removed int) {
 	if l := o.body.list; l != nil {
 		return l.remove(item, most, fromTail)
 	}
-	return o.page().remove(item, most, fromTail)
+	return o.edit().remove(item, most, fromTail)
 }
 
 // Trim removes the given numbers of items from the head and the tail. The list must have that many.

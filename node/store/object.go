@@ -56,6 +56,7 @@ type Object struct {
 	compressed   bool // of a list: what [Limits.CompressLists] was when it became a quicklist
 	undecided    bool // see [ZSet.Undecided]
 	loadedPacked bool // see [Object.AsListpack]
+	shared       bool // a copy may have the same page
 
 	expire int64 // zero means never
 	key    string
@@ -73,8 +74,15 @@ type body struct {
 	stream *stream.Stream
 }
 
-// page returns the elements of a small collection.
-func (o *Object) page() *page { return (*page)(&o.Str) }
+// page returns the elements of a small collection, for reading.
+func (o *Object) page() page { return o.Str }
+
+// edit returns the page of a small collection, for a change.
+func (o *Object) edit() *page {
+	p := (*page)(&o.Str)
+	p.unshare(&o.shared)
+	return p
+}
 
 // reserve gives an empty small collection room for items of a total [cost], so that it need not move while they are added.
 func (o *Object) reserve(room int) {

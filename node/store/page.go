@@ -11,20 +11,22 @@ import (
 
 // page holds a sequence of items in one allocation without pointers. A nil page is empty.
 //
-//	| count | length item | length item | ... | free | ... offset 1 | offset 0 |
-//	0                                        len                              cap
+//	| count | packed | length item | length item | ... | free | ... offset 1 | offset 0 |
+//	0                                                 len                              cap
 //
-// The count and the offsets have two bytes, and a length is a uvarint. Items are only ever appended, and the offsets give their order. An
-// item's bytes therefore never change, and stay valid for a caller after the item is deleted.
+// The count, the offsets and [page.packedSize] have two bytes, and a length is a uvarint.
+//
+// Items are only ever appended, and the offsets give their order. An item's bytes therefore never change, and stay valid for a caller after
+// the item is deleted.
 type page []byte
 
 const (
-	countBytes  = 2
+	headBytes   = 4
 	offsetBytes = 2
 )
 
 // newPage returns an empty page with room for items of the given total [cost].
-func newPage(room int) page { return slices.Grow(page(nil), countBytes+room)[:countBytes] }
+func newPage(room int) page { return slices.Grow(page(nil), headBytes+room)[:headBytes] }
 
 // cost returns the bytes that an item of a size takes in a page.
 func cost(size int) int { return offsetBytes + uvarintLen(size) + size }
@@ -47,15 +49,34 @@ func (p page) len() int {
 	return int(binary.LittleEndian.Uint16(p))
 }
 
-func (p page) setLen(n int) { binary.LittleEndian.PutUint16(p, uint16(n)) }
+// setLen is part of every change. It also forgets the packed size.
+func (p page) setLen(n int) { binary.LittleEndian.PutUint32(p, uint32(n)) }
+
+// packedSize returns the size that the items have in Redis. It remembers the result of measure until the page changes. Readers of items on
+// other goroutines do not touch those bytes.
+func (p page) packedSize(measure func() int) int {
+	if len(p) == 0 {
+		return measure()
+	}
+	size := int(binary.LittleEndian.Uint16(p[2:]))
+	if size != 0 {
+		return size
+	}
+	if size = measure(); size <= math.MaxUint16 {
+		binary.LittleEndian.PutUint16(p[2:], uint16(size))
+	}
+	return size
+}
 
 // offsets returns the bytes that locate the items [from, to).
 func (p page) offsets(from, to int) []byte { return p[cap(p)-to*offsetBytes : cap(p)-from*offsetBytes] }
 
 func (p page) item(i int) []byte {
-	n, rest := cutLength(p[binary.LittleEndian.Uint16(p.offsets(i, i+1)):])
+	n, rest := cutLength(p[p.offset(i):])
 	return rest[:n:n]
 }
+
+func (p page) offset(i int) int { return int(binary.LittleEndian.Uint16(p.offsets(i, i+1))) }
 
 // cost returns the total [cost] of the items [from, to).
 func (p page) cost(from, to int) (n int) {
@@ -75,6 +96,13 @@ func (p page) slice(from, to, room int) page {
 }
 
 func (p page) clone() page { return slices.Clip(slices.Clone(p[:cap(p)]))[:len(p)] }
+
+// unshare gives the page memory of its own if another value may have the same, and clears that mark.
+func (p *page) unshare(shared *bool) {
+	if *shared {
+		*p, *shared = p.clone(), false
+	}
+}
 
 // makeRoom reports whether the page can take items of a total [cost], and moves it if necessary. It does not move if it would then hold
 // more than limit bytes, which must be far below 64 KB.
@@ -141,14 +169,26 @@ const pairsLimit = 32 << 10
 func pairSize(name, val int) int { return uvarintLen(name) + name + val }
 
 func (p page) pair(i int) (name string, val []byte) {
+	at := p.offset(i)
+	if size, n := int(p[at]), int(p[at+1]); size < 0x80 { // both lengths have one byte
+		item := p[at+2 : at+1+size : at+1+size]
+		return view(item[:n]), item[n:]
+	}
 	n, rest := cutLength(p.item(i))
 	return view(rest[:n]), rest[n:]
 }
 
 // findPair returns the position of a name, or -1.
 func (p page) findPair(name string) int {
-	for i := range p.len() {
-		if n, rest := cutLength(p.item(i)); n == len(name) && string(rest[:n]) == name {
+	n, last := p.len(), len(name)-1
+	offsets := p.offsets(0, n)
+	for i := range n {
+		at := int(binary.LittleEndian.Uint16(offsets[len(offsets)-(i+1)*offsetBytes:]))
+		// Most names of short pairs are ruled out by their length or their last byte.
+		if p[at] < 0x80 && (int(p[at+1]) != len(name) || last >= 0 && p[at+2+last] != name[last]) {
+			continue
+		}
+		if found, _ := p.pair(i); found == name {
 			return i
 		}
 	}

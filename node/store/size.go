@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/listpack"
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // Bytes returns the memory that a key takes in Redis with jemalloc. It is exact for strings and packed encodings, and approximate
@@ -99,7 +98,6 @@ func (d *Dict) entryBytes(name string, val []byte) int {
 }
 
 func (d *Dict) bytes() int {
-	const timed = 24 // the extra header of a listpack whose fields can expire
 	switch d.form {
 	case ints:
 		width := 2
@@ -110,6 +108,12 @@ func (d *Dict) bytes() int {
 	case table:
 		return tableBytes(d.Len()) + d.body.dict.entryBytes
 	}
+	return d.page().packedSize(d.listpackBytes)
+}
+
+func (d *Dict) listpackBytes() int {
+	const timed = 24 // the extra header of a listpack whose fields can expire
+	var buf [20]byte
 	n := packedHead
 	if d.timed() {
 		n += timed
@@ -121,7 +125,7 @@ func (d *Dict) bytes() int {
 			n += listpack.Size(val)
 		}
 		if d.timed() {
-			n += listpack.Size(strconv.AppendInt(nil, d.TimeAt(i), 10))
+			n += listpack.Size(strconv.AppendInt(buf[:0], d.TimeAt(i), 10))
 		}
 	}
 	return n
@@ -140,15 +144,19 @@ func intBytes(n int64) int {
 
 func (z *ZSet) bytes() int {
 	if z.Packed() {
-		var buf [32]byte
-		n := packedHead
-		for m := range z.Range(0, z.Len()) {
-			n += listpack.Size([]byte(m.Member)) + listpack.Size(resp.FormatDouble(buf[:0], m.Score))
-		}
-		return n
+		return z.page().packedSize(z.listpackBytes)
 	}
 	const skiplist = 728
 	return skiplist + tableBytes(z.Len()) + z.body.zset.nodeBytes
+}
+
+func (z *ZSet) listpackBytes() int {
+	var buf [40]byte
+	n := packedHead
+	for m := range z.Range(0, z.Len()) {
+		n += listpack.Size([]byte(m.Member)) + len(listpack.AppendScore(buf[:0], m.Score))
+	}
+	return n
 }
 
 // nodeBytes returns the size of a member's node in a skiplist.
@@ -174,13 +182,7 @@ func (o *Object) Size() int {
 }
 
 // Places returns the number of buckets in the keyspace's hash tables.
-func (db *DB) Places() int {
-	n := 0
-	for s := db.used.Next(0); s >= 0; s = db.used.Next(s + 1) {
-		n += len(db.slots[s].buckets)
-	}
-	return n
-}
+func (db *DB) Places() int { return db.census.buckets }
 
 // Values calls f for every value, in no order, expired or not.
 func (db *DB) Values(f func(o *Object)) {

@@ -58,8 +58,7 @@ func (db *DB) ClearSlot(s uint16) int {
 	for _, o := range keys.all() {
 		db.unlist(o)
 	}
-	db.slots[s] = nil
-	db.used.Remove(s)
+	db.dropIndex(s)
 	db.count(s, -keys.size)
 	return keys.size
 }

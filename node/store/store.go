@@ -129,6 +129,7 @@ func (db *DB) Put(key []byte, o *Object, expire int64) {
 			x.reserve(db.sizeHint.keys)
 		}
 		db.slots[s] = x
+		db.census.buckets += len(x.buckets)
 		db.used.Add(s)
 	}
 	if o.key != string(key) {
@@ -157,7 +158,9 @@ func (db *DB) Put(key []byte, o *Object, expire int64) {
 		db.count(s, 1)
 	}
 	o.expire, o.age = expire, db.age
+	db.census.buckets -= len(x.buckets)
 	x.put(hash, o)
+	db.census.buckets += len(x.buckets)
 	db.census.add(o)
 	if expire != 0 {
 		db.expires.Set(o)
@@ -209,12 +212,22 @@ func (db *DB) remove(o *Object) {
 	if len(db.snapshots) > 0 {
 		db.keep(s, o.key, o)
 	}
-	if db.slots[s].remove(maphash.String(db.seed, o.key), o.key); db.slots[s].size == 0 {
-		db.slots[s] = nil
-		db.used.Remove(s)
+	x := db.slots[s]
+	db.census.buckets -= len(x.buckets)
+	x.remove(maphash.String(db.seed, o.key), o.key)
+	db.census.buckets += len(x.buckets)
+	if x.size == 0 {
+		db.dropIndex(s)
 	}
 	db.unlist(o)
 	db.count(s, -1)
+}
+
+// dropIndex marks a slot as empty.
+func (db *DB) dropIndex(s uint16) {
+	db.census.buckets -= len(db.slots[s].buckets)
+	db.slots[s] = nil
+	db.used.Remove(s)
 }
 
 // slotGroup is the number of consecutive slots whose keys are counted together, so that a random key is found without visiting every slot.

@@ -72,7 +72,7 @@ func NewLarge() *ZSet { return &ZSet{Kind: SortedSet, form: table, body: &body{z
 // Object returns the value that z is.
 func (z *ZSet) Object() *Object { return (*Object)(z) }
 
-func (z *ZSet) page() *page { return z.Object().page() }
+func (z *ZSet) page() page { return z.Object().page() }
 
 // Expect converts the encoding, if necessary, before size members are added. Mirrors t_zset.c:zsetTypeMaybeConvert.
 func (z *ZSet) Expect(size int) {
@@ -176,7 +176,7 @@ func (z *ZSet) Set(member string, score float64) {
 		z.body.zset.move(i, z.stored(score))
 		return
 	default:
-		z.page().delete(i)
+		z.Object().edit().delete(i)
 	}
 	z.add(Scored{member, score})
 }
@@ -193,7 +193,7 @@ func (z *ZSet) stored(score float64) float64 {
 func (z *ZSet) add(m Scored) {
 	var buf [8]byte
 	m.Score = z.stored(m.Score)
-	if z.body.zset != nil || !z.page().insertPair(z.Rank(m.before), m.Member, packScore(&buf, m.Score)) {
+	if z.body.zset != nil || !z.Object().edit().insertPair(z.Rank(m.before), m.Member, packScore(&buf, m.Score)) {
 		z.widen().add(m)
 	}
 }
@@ -207,7 +207,7 @@ func (z *ZSet) Delete(member string) bool {
 	case z.body.zset != nil:
 		z.body.zset.delete(i)
 	default:
-		z.page().delete(i)
+		z.Object().edit().delete(i)
 	}
 	return true
 }
