@@ -65,11 +65,7 @@ func (h HLL) Add(element []byte, limit int) (_ HLL, changed, ok bool) {
 // Raise is Add for an element whose register and rank are known.
 func (h HLL) Raise(register int, rank byte, limit int) (_ HLL, changed, ok bool) {
 	if h.Dense() {
-		if h.register(register) >= rank {
-			return h, false, true
-		}
-		h.setRegister(register, rank)
-		return h, true, true
+		return h, h.raiseRegister(register, rank), true
 	}
 	return h.raiseSparse(register, rank, limit)
 }
@@ -102,22 +98,26 @@ func hash(b []byte) uint64 {
 	return h ^ h>>r
 }
 
-// register returns a register of a dense HLL.
-func (h HLL) register(i int) byte {
-	b, shift := h[headerSize+i*width/8:], i*width%8
-	v := b[0] >> shift
-	if shift > 8-width {
-		v |= b[1] << (8 - shift)
-	}
-	return v & rankMask
+// window returns the two bytes of a dense HLL that end with a register, and the register's lowest bit in them.
+func (h HLL) window(i int) (b []byte, shift uint) {
+	bit := uint(headerSize*8 + i*width)
+	first := (bit+width-1)/8 - 1
+	return h[first : first+2], (bit - first*8) % 16
 }
 
-func (h HLL) setRegister(i int, rank byte) {
-	b, shift := h[headerSize+i*width/8:], i*width%8
-	b[0] = b[0]&^(rankMask<<shift) | rank<<shift
-	if shift > 8-width {
-		b[1] = b[1]&^(rankMask>>(8-shift)) | rank>>(8-shift)
-	}
+// register returns a register of a dense HLL.
+func (h HLL) register(i int) byte {
+	b, shift := h.window(i)
+	return byte(binary.LittleEndian.Uint16(b)>>shift) & rankMask
+}
+
+// raiseRegister raises a register of a dense HLL to at least a rank, and reports whether it was lower.
+func (h HLL) raiseRegister(i int, rank byte) bool {
+	b, shift := h.window(i)
+	old := binary.LittleEndian.Uint16(b)
+	raised := max(old, old&^(rankMask<<shift)|uint16(rank)<<shift)
+	binary.LittleEndian.PutUint16(b, raised)
+	return raised != old
 }
 
 // MakeDense converts a sparse HLL to the dense encoding. ok is false if h is corrupt.

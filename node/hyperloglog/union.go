@@ -57,7 +57,7 @@ func raiseGroups(to, from *[denseSize]byte) {
 func (h HLL) raiseToRuns(of HLL) (ok bool) {
 	return of.runs(func(from, length int, rank byte) {
 		for i := from; rank > 0 && i < from+length; i++ {
-			h.setRegister(i, max(h.register(i), rank))
+			h.raiseRegister(i, rank)
 		}
 	})
 }
