@@ -18,3 +18,16 @@ func TestBitCountRanges(t *testing.T) {
 		}
 	}
 }
+
+// BITOP writes into the memory of its destination, which must not show if that is a source too, or has been copied.
+func TestBitOpOverDestination(t *testing.T) {
+	lower, upper, spaces := strings.Repeat("a", 100), strings.Repeat("A", 100), strings.Repeat(" ", 100)
+	r := newRig(t)
+	r.eval("MSET", "{b}lower", lower, "{b}spaces", spaces, "b", lower+"old")
+	r.run(`a COPY b {b}copy => :1
+		a BITOP XOR b {b}lower {b}spaces => :100
+		a GET b => $100|` + upper + `
+		a BITOP XOR b {b}lower {b}spaces b b => :100
+		a GET b => $100|` + upper + `
+		a GET {b}copy => $103|` + lower + "old")
+}

@@ -1,6 +1,15 @@
 package command
 
-import "testing"
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
 
 // The answers were given by redis 8.6.3.
 func TestSortedSets(t *testing.T) {
@@ -61,4 +70,29 @@ func TestSort(t *testing.T) {
 		a SORT {b}m => -ERR One or more scores can't be converted into double
 		a SORT {b}w_1 => -WRONGTYPE Operation against a key holding the wrong kind of value
 	`)
+}
+
+// Numeric SORT orders by value and then by bytes, whichever part of the result is asked for.
+func TestSortWindows(t *testing.T) {
+	random, r := rand.New(rand.NewPCG(1, 2)), newRig(t)
+	var items []string
+	for range 100 {
+		items = append(items, fmt.Sprint(random.IntN(20)-10, []string{"", ".0", ".5"}[random.IntN(3)]))
+	}
+	r.eval(append([]string{"RPUSH", "b"}, items...)...)
+	slices.SortFunc(items, func(a, b string) int {
+		x, _ := strconv.ParseFloat(a, 64)
+		y, _ := strconv.ParseFloat(b, 64)
+		return cmp.Or(cmp.Compare(x, y), cmp.Compare(a, b))
+	})
+	for _, direction := range []string{"ASC", "DESC"} {
+		for from := 0; from < len(items); from += 9 {
+			want := items[from:min(from+100-from%7*15, len(items))]
+			got := r.eval("SORT", "b", direction, "LIMIT", fmt.Sprint(from), fmt.Sprint(len(want)))
+			if got != string(resp.AppendCommandStrings(nil, want...)) {
+				t.Fatalf("%s from %d: got %q, want %q", direction, from, got, want)
+			}
+		}
+		slices.Reverse(items)
+	}
 }

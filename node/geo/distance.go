@@ -9,13 +9,30 @@ const earthRadius = 6372797.560856
 // of Redis. Mirrors geohash_helper.c:geohashGetDistance.
 func Distance(a, b Point) float64 { return distance(a, b, sin, cos, asin) }
 
-// within reports whether the [Distance] of two points is at most limit. Package math is faster, and its wrong last digits matter only near
-// the limit.
+// within reports whether the [Distance] of two points is at most limit. Rough functions are faster, and their wrong last digits matter only
+// near the limit.
 func within(a, b Point, limit float64) bool {
-	if rough := distance(a, b, math.Sin, math.Cos, math.Asin); math.Abs(rough-limit) > limit*1e-6+1 {
+	if rough := distance(a, b, roughSin, math.Cos, roughAsin); math.Abs(rough-limit) > limit*1e-6+1 {
 		return rough < limit
 	}
 	return Distance(a, b) <= limit
+}
+
+// smallAngle is the argument, about 130 km on the earth, below which two terms of a series give nine digits of sin and asin.
+const smallAngle = 0.01
+
+func roughSin(x float64) float64 {
+	if math.Abs(x) < smallAngle {
+		return x - x*x*x*(1.0/6)
+	}
+	return math.Sin(x)
+}
+
+func roughAsin(x float64) float64 {
+	if math.Abs(x) < smallAngle {
+		return x + x*x*x*(1.0/6)
+	}
+	return math.Asin(x)
 }
 
 func distance(a, b Point, sin, cos, asin func(float64) float64) float64 {

@@ -2,9 +2,12 @@ package listpack
 
 import (
 	"encoding/hex"
+	"math"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // The bytes are those that Redis 8.6.3 stores for RPUSH of the same elements, as DUMP shows with rdbcompression off.
@@ -80,4 +83,12 @@ func toBytes(texts []string) (out [][]byte) {
 		out = append(out, []byte(s))
 	}
 	return out
+}
+
+func TestScoreAsText(t *testing.T) {
+	for _, score := range []float64{0, math.Copysign(0, -1), 1, -1, 0.5, 128, 1<<31 - 1, 1 << 31, -1 << 31, 1 << 62, 1e30, math.Inf(1), math.Inf(-1)} {
+		if got, want := AppendScore(nil, score), Append(nil, resp.FormatDouble(nil, score)); !slices.Equal(got, want) {
+			t.Errorf("%v is %x, want %x", score, got, want)
+		}
+	}
 }

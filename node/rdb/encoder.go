@@ -172,14 +172,11 @@ func (e *Encoder) appendBody(b []byte, o *store.Object, kind byte, packed []byte
 	return b
 }
 
-// safeNode is the byte limit of a quicklist node when list-max-listpack-size counts elements (SIZE_SAFETY_LIMIT).
-const safeNode = 8192
-
 // appendQuicklist writes the nodes of a list.
 func (e *Encoder) appendQuicklist(b []byte, o *store.Object) []byte {
 	nodes := 0
 	start := len(b)
-	e.ListNodes(o, func(node []byte, plain bool) {
+	buf := o.Nodes(&e.Limits, e.pack, func(node []byte, plain bool) {
 		nodes++
 		if plain {
 			b = appendLength(b, nodePlain)
@@ -188,47 +185,8 @@ func (e *Encoder) appendQuicklist(b []byte, o *store.Object) []byte {
 		}
 		b = e.appendString(b, node)
 	})
+	e.pack = reusable(buf)
 	return slices.Insert(b, start, appendLength(nil, uint64(nodes))...)
-}
-
-// ListNodes calls each for every quicklist node that the list would have if its items had been pushed to the tail one by one. A node is a
-// listpack or, if it is plain, a single large item. It must not be retained. Mirrors quicklist.c:quicklistPushTail.
-func (e *Encoder) ListNodes(o *store.Object, each func(node []byte, plain bool)) {
-	most, bytes := math.MaxInt, safeNode
-	if n := e.Limits.ListSize; n >= 0 {
-		most = max(n, 1)
-	} else {
-		bytes = 4096 << min(-n-1, 4)
-	}
-	plain := int64(bytes) + 1
-	if e.Limits.PlainItem > 0 {
-		plain = e.Limits.PlainItem
-	}
-	if o.EncodingName(&e.Limits) == "listpack" {
-		most, bytes, plain = math.MaxInt, math.MaxInt, math.MaxInt64
-	}
-	node, items := listpack.Reopen(e.pack), 0
-	end := func() {
-		if items > 0 {
-			node = listpack.Close(node, items)
-			each(node, false)
-			node, items = listpack.Reopen(node), 0
-		}
-	}
-	for _, it := range o.AllItems() {
-		if int64(len(it)) >= plain {
-			end()
-			each(it, true)
-			continue
-		}
-		if closed := len(node) + 1; closed+len(it)+8 > bytes || items == most {
-			end()
-		}
-		node = listpack.Append(node, it)
-		items++
-	}
-	end()
-	e.pack = reusable(node)
 }
 
 // reusable returns a buffer emptied, or nil if it is too large to keep.

@@ -143,11 +143,96 @@ func TestAnyReachesEveryKey(t *testing.T) {
 			db.SetString(key, nil, 0)
 		}
 	}
+	buckets := 0
+	for s := range db.used.All() {
+		buckets += len(db.slots[s].buckets)
+	}
+	if db.Places() != buckets {
+		t.Errorf("Places is %d, but there are %d buckets", db.Places(), buckets)
+	}
 	seen := map[*Object]bool{}
 	for i := range db.Len() {
 		seen[db.Any(func(int) int { return i })] = true
 	}
 	if len(seen) != db.Len() || len(seen) == 0 {
 		t.Errorf("%d of %d keys are chosen", len(seen), db.Len())
+	}
+}
+
+// From is Range from the first rank that has the score.
+func TestSortedSetFrom(t *testing.T) {
+	eachLayout(t, func(t *testing.T, db *DB, r *rand.Rand, name func() string) {
+		z := db.NewSortedSet(1, 1).ZSet()
+		z.Set("", 5)
+		for range 100 {
+			z.Set(name(), float64(r.IntN(10)))
+			least := float64(r.IntN(12) - 1)
+			want := slices.DeleteFunc(z.All(), func(s Scored) bool { return s.Score < least })
+			if got := slices.Collect(z.From(least)); !slices.Equal(got, want) {
+				t.Fatalf("from %v: %.4v, want %.4v", least, got, want)
+			}
+		}
+	})
+}
+
+// Values that share a page change apart, and each reports the size that it measures anew.
+func TestCopiesChangeApart(t *testing.T) {
+	db, r := New(), rand.New(rand.NewPCG(1, 2))
+	for _, first := range []*Object{db.NewList(), db.NewHash(), db.NewSet([]byte("x"), 1), db.NewSortedSet(1, 1)} {
+		values := []*Object{first, first.Clone(), first.Clone()}
+		for step := range 2000 {
+			i := r.IntN(len(values))
+			o, other := values[i], values[(i+1)%len(values)]
+			before := contents(other)
+			if r.IntN(3) == 0 {
+				o = other.Clone()
+				values[i] = o
+				if r.IntN(2) == 0 {
+					o, other = other, o
+				}
+			}
+			changeRandomly(o, r)
+			if !slices.Equal(contents(other), before) {
+				t.Fatalf("%v, step %d: a change has reached another value", o.Kind, step)
+			}
+			switch {
+			case o.Kind == SortedSet && o.ZSet().bytes() != o.ZSet().listpackBytes(),
+				(o.Kind == Set || o.Kind == Hash) && o.Dict().bytes() != o.Dict().listpackBytes():
+				t.Fatalf("%v, step %d: the remembered size is stale", o.Kind, step)
+			}
+		}
+	}
+}
+
+func contents(o *Object) (all []string) {
+	if o.Kind == List {
+		for _, item := range o.AllItems() {
+			all = append(all, string(item))
+		}
+		return all
+	}
+	o.ScanElements(0, o.Len(), func(name string, val []byte, score float64) { all = append(all, name+string(val)+fmt.Sprint(score)) })
+	return all
+}
+
+func changeRandomly(o *Object, r *rand.Rand) {
+	name, val, adds := fmt.Append(nil, "m", r.IntN(20)), fmt.Append(nil, r.IntN(1000)), r.IntN(4) > 0
+	switch {
+	case o.Kind == List && (adds || o.Len() == 0):
+		o.Insert(r.IntN(o.Len()+1), name)
+	case o.Kind == List && r.IntN(2) == 0:
+		o.PopHead()
+	case o.Kind == List:
+		o.Remove(name, 1, r.IntN(2) == 0)
+	case o.Kind == SortedSet && adds:
+		o.ZSet().Set(string(name), float64(r.IntN(1000))/4)
+	case o.Kind == SortedSet:
+		o.ZSet().Delete(string(name))
+	case o.Kind == Hash && adds:
+		o.Dict().SetField(name, val, false)
+	case adds:
+		o.Dict().Add(name)
+	default:
+		o.Dict().Delete(name)
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 // Dict holds the fields of a hash, or the members of a set with empty values. While it is small, it keeps insertion order.
 //
-// Its fields are in a page, unless it is a hash table, has expiry times, is being loaded or computed, or is too large for one.
+// Its fields are in a page, unless it is a hash table, has expiry times, is being loaded, or is too large for one.
 type Dict Object
 
 // wideDict holds the fields of a Dict that are not in a page.

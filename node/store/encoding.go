@@ -111,7 +111,7 @@ func (d *Dict) settleSet(l *Limits) {
 		return
 	}
 	d.form = packed
-	if d.Pack(); d.form == packed && (d.Len() > l.SetEntries || d.longest() > l.SetValue) {
+	if !d.convertToIntset() && (d.Len() > l.SetEntries || d.longest() > l.SetValue) {
 		d.convertToTable()
 	}
 }

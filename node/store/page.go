@@ -72,11 +72,18 @@ func (p page) packedSize(measure func() int) int {
 func (p page) offsets(from, to int) []byte { return p[cap(p)-to*offsetBytes : cap(p)-from*offsetBytes] }
 
 func (p page) item(i int) []byte {
-	n, rest := cutLength(p[p.offset(i):])
+	at := p.offset(i)
+	if end := at + 1 + int(p[at]); p[at] < 0x80 { // the length has one byte
+		return p[at+1 : end : end]
+	}
+	n, rest := cutLength(p[at:])
 	return rest[:n:n]
 }
 
-func (p page) offset(i int) int { return int(binary.LittleEndian.Uint16(p.offsets(i, i+1))) }
+func (p page) offset(i int) int {
+	p, at := p[:cap(p)], cap(p)-(i+1)*offsetBytes
+	return int(p[at]) | int(p[at+1])<<8
+}
 
 // cost returns the total [cost] of the items [from, to).
 func (p page) cost(from, to int) (n int) {
@@ -180,10 +187,9 @@ func (p page) pair(i int) (name string, val []byte) {
 
 // findPair returns the position of a name, or -1.
 func (p page) findPair(name string) int {
-	n, last := p.len(), len(name)-1
-	offsets := p.offsets(0, n)
-	for i := range n {
-		at := int(binary.LittleEndian.Uint16(offsets[len(offsets)-(i+1)*offsetBytes:]))
+	last := len(name) - 1
+	for i := range p.len() {
+		at := p.offset(i)
 		// Most names of short pairs are ruled out by their length or their last byte.
 		if p[at] < 0x80 && (int(p[at+1]) != len(name) || last >= 0 && p[at+2+last] != name[last]) {
 			continue

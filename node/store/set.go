@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"sort"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -12,9 +11,8 @@ import (
 // NewSet returns an empty set, encoded for member and a total of about size members. Mirrors t_set.c:setTypeCreate.
 func (db *DB) NewSet(member []byte, size int) *Object {
 	d := &Dict{Kind: Set, body: db.small}
-	_, isInt := resp.ParseInt(member)
 	switch {
-	case isInt && size <= d.body.limits.IntsetEntries:
+	case isInt(view(member)) && size <= d.body.limits.IntsetEntries:
 		d.form = ints
 	case size <= d.body.limits.SetEntries:
 		d.form = packed
@@ -23,18 +21,6 @@ func (db *DB) NewSet(member []byte, size int) *Object {
 	}
 	d.Object().reserve(size * cost(pairSize(len(member), 0)))
 	return d.Object()
-}
-
-// NewMembers returns an empty set for the result of a union or difference. It stays an intset as long as it can. [Dict.Pack] must follow
-// before it is stored.
-func (db *DB) NewMembers() *Object { return db.newResult(ints) }
-
-// NewCommonMembers is [DB.NewMembers] for an intersection, which is a listpack at first, even if it ends as an intset.
-func (db *DB) NewCommonMembers() *Object { return db.newResult(packed) }
-
-// newResult starts without a page, in which every added member would be compared with all others.
-func (db *DB) newResult(f form) *Object {
-	return &Object{Kind: Set, form: f, body: &body{limits: db.Limits, dict: &wideDict{}}}
 }
 
 // Expect converts a set's encoding, if necessary, before size members are added. Mirrors t_set.c:setTypeMaybeConvert.
@@ -46,7 +32,7 @@ func (d *Dict) Expect(size int) {
 
 // search returns the position that a number has, or would have, in an intset.
 func (d *Dict) search(member []byte) (int, bool) {
-	if _, ok := resp.ParseInt(member); !ok {
+	if !isInt(view(member)) {
 		return 0, false
 	}
 	return sort.Find(d.Len(), func(i int) int { return compareNumbers(view(member), d.name(i)) })
@@ -62,7 +48,12 @@ func compareNumbers(a, b string) int {
 	if len(a) != len(b) {
 		return len(a) - len(b)
 	}
-	return strings.Compare(a, b)
+	for i := range len(a) { // faster than a call for so few bytes
+		if a[i] != b[i] {
+			return int(a[i]) - int(b[i])
+		}
+	}
+	return 0
 }
 
 // number returns the value of an intset member.
@@ -74,7 +65,7 @@ func number(name string) int64 {
 // Add puts a member into a set of a keyspace and reports whether it is new. Mirrors t_set.c:setTypeAddAux.
 func (d *Dict) Add(member []byte) bool {
 	if d.form == ints {
-		if _, isInt := resp.ParseInt(member); isInt {
+		if isInt(view(member)) {
 			at, there := d.search(member)
 			if there {
 				return false
@@ -100,23 +91,31 @@ func (d *Dict) Add(member []byte) bool {
 	return true
 }
 
-// Pack gives a complete set its smallest form: integers become an intset, if they fit. Mirrors t_set.c:maybeConvertToIntset.
-func (d *Dict) Pack() {
-	if d.form != ints && d.Len() <= d.body.limits.IntsetEntries && d.allInts() {
-		w := d.widen()
-		d.form, w.index = ints, nil
-		slices.SortFunc(w.names, compareNumbers)
+// convertToIntset changes the encoding, and reports whether the members allow that. Mirrors t_set.c:maybeConvertToIntset.
+func (d *Dict) convertToIntset() bool {
+	if d.Len() > d.body.limits.IntsetEntries {
+		return false
 	}
-	d.narrow()
+	w := d.widen()
+	if leadingInts(w.names) < len(w.names) {
+		return false
+	}
+	d.form, w.index = ints, nil
+	slices.SortFunc(w.names, compareNumbers)
+	return true
 }
 
-func (d *Dict) allInts() bool {
-	for i := range d.Len() {
-		if _, ok := resp.ParseInt([]byte(d.name(i))); !ok {
-			return false
-		}
+func isInt(name string) bool {
+	_, ok := resp.ParseInt([]byte(name))
+	return ok
+}
+
+// leadingInts returns how many names at the start are integers.
+func leadingInts(names []string) (n int) {
+	for n < len(names) && isInt(names[n]) {
+		n++
 	}
-	return true
+	return n
 }
 
 // longest is the length of the longest name or value, in bytes.

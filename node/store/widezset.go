@@ -7,7 +7,8 @@ type wideZSet struct {
 	members   []Scored
 	index     map[string]int // each member's position
 	order     *btree.BTreeG[Scored]
-	nodeBytes int // the sum of [nodeBytes]
+	lastAdded btree.PathHint // speeds up adding members in order
+	nodeBytes int            // the sum of [nodeBytes]
 }
 
 // orderDegree keeps the nodes of the tree narrow, because finding a rank visits the children of each node one by one.
@@ -17,11 +18,16 @@ func newWideZSet() *wideZSet {
 	return &wideZSet{index: map[string]int{}, order: btree.NewBTreeGOptions(Scored.before, btree.Options{NoLocks: true, Degree: orderDegree})}
 }
 
+// reserve sizes an empty set for n members.
+func (w *wideZSet) reserve(n int) {
+	w.members, w.index = make([]Scored, 0, n), make(map[string]int, n)
+}
+
 // add adds a new member.
 func (w *wideZSet) add(m Scored) {
 	w.index[m.Member] = len(w.members)
 	w.members = append(w.members, m)
-	w.order.Set(m)
+	w.order.SetHint(m, &w.lastAdded)
 	w.nodeBytes += nodeBytes(m.Member)
 }
 

@@ -41,6 +41,7 @@ func (db *DB) NewSortedSet(size, length int) *Object {
 	z := &ZSet{Kind: SortedSet, form: packed, body: db.small}
 	if size > db.Limits.ZSetEntries || length > db.Limits.ZSetValue {
 		z.convertToSkiplist()
+		z.body.zset.reserve(size)
 	}
 	z.Object().reserve(size * cost(pairSize(length, usualScore)))
 	return z.Object()
@@ -60,6 +61,7 @@ func (z *ZSet) fill(members []Scored) {
 	z.form, z.body, z.Str = packed, &body{limits: l}, nil
 	if len(members) > l.ZSetEntries || slices.ContainsFunc(members, func(m Scored) bool { return len(m.Member) > l.ZSetValue }) {
 		z.convertToSkiplist()
+		z.body.zset.reserve(len(members))
 	}
 	for _, m := range members {
 		z.add(m)
@@ -248,6 +250,17 @@ func (z *ZSet) Range(from, to int) iter.Seq[Scored] {
 				return
 			}
 		}
+	}
+}
+
+// From yields the members that have at least a score, in order. The set must not change meanwhile.
+func (z *ZSet) From(score float64) iter.Seq[Scored] {
+	return func(yield func(Scored) bool) {
+		if w := z.body.zset; w != nil {
+			w.order.Ascend(Scored{Score: score}, yield)
+			return
+		}
+		z.Range(z.Rank(func(s Scored) bool { return s.Score >= score }), z.Len())(yield)
 	}
 }
 

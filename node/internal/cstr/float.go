@@ -35,6 +35,9 @@ func ParseFloat(b []byte) (float64, bool) {
 // FastFloat mirrors util.c:fast_float_strtod as SORT and score ranges use it: it stops at a NUL, reads "" as 0, rejects hexadecimal, and
 // overflows to infinity.
 func FastFloat(b []byte) (float64, bool) {
+	if n, ok := resp.ParseInt(b); ok {
+		return float64(n), true
+	}
 	text := String(b)
 	if text == "" {
 		return 0, true

@@ -55,7 +55,7 @@ func (ks *Keyspace) DebugObject(c *client.Conn) {
 		o, o.EncodingName(ks.DB.Limits), length, (ks.now()/1000-ks.DB.Idle(o))&(1<<24-1), ks.DB.Idle(o))
 	if o.EncodingName(ks.DB.Limits) == "quicklist" {
 		nodes, size := 0, 0
-		encoder.ListNodes(o, func(node []byte, _ bool) {
+		o.Nodes(ks.DB.Limits, nil, func(node []byte, _ bool) {
 			nodes++
 			size += len(node)
 		})

@@ -172,7 +172,7 @@ func placesIn(z *store.ZSet, shape *geo.Shape, most int) (out []place) {
 		if most > 0 && len(out) >= most {
 			break
 		}
-		for m := range z.Range(z.Rank(func(s store.Scored) bool { return s.Score >= r[0] }), z.Len()) {
+		for m := range z.From(r[0]) {
 			if m.Score >= r[1] {
 				break
 			}

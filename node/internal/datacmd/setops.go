@@ -1,8 +1,6 @@
 package datacmd
 
 import (
-	"cmp"
-	"iter"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
@@ -29,60 +27,25 @@ func combineSets(ks *Keyspace, c *client.Conn, keys [][]byte, op setOp, dst []by
 	if !ok {
 		return
 	}
-	out := ks.DB.NewMembers()
+	var result store.Members
 	switch op {
 	case union:
-		for _, d := range src {
-			addAll(out.Dict(), d)
-		}
+		result = ks.DB.Union(src)
 	case inter:
-		out = ks.DB.NewCommonMembers()
-		for name := range commonMembers(src) {
-			out.Dict().Add([]byte(name))
-		}
+		result.Names = slices.Collect(store.Common(src))
 	case diff:
-		if src[0] != nil {
-			src[0].All(func(name string, _ []byte) {
-				if !slices.ContainsFunc(src[1:], func(d *store.Dict) bool { return isMember(d, []byte(name)) == 1 }) {
-					out.Dict().Add([]byte(name))
-				}
-			})
-		}
+		result = ks.DB.Difference(src)
 	}
-	n := out.Dict().Len()
 	if dst == nil {
-		c.Set(n)
-		out.Dict().All(func(name string, _ []byte) { c.Text(name) })
+		c.TextSet(result.Names)
 		return
 	}
-	if out.Dict().Pack(); n == 0 {
-		out = nil
+	var o *store.Object
+	if len(result.Names) > 0 {
+		o = result.Object()
 	}
-	ks.storeResult(dst, out, event.Set, c.Cmd.Name)
-	c.Int(int64(n))
-}
-
-func addAll(to, from *store.Dict) {
-	if from != nil {
-		from.All(func(name string, _ []byte) { to.Add([]byte(name)) })
-	}
-}
-
-// commonMembers yields the members of the smallest set that all others have.
-func commonMembers(src []*store.Dict) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		if slices.Contains(src, nil) {
-			return
-		}
-		bySize := slices.SortedStableFunc(slices.Values(src), func(a, b *store.Dict) int { return cmp.Compare(a.Len(), b.Len()) })
-		for i := range bySize[0].Len() {
-			name, _ := bySize[0].At(i)
-			lacks := func(d *store.Dict) bool { return isMember(d, []byte(name)) == 0 }
-			if !slices.ContainsFunc(bySize[1:], lacks) && !yield(name) {
-				return
-			}
-		}
-	}
+	ks.storeResult(dst, o, event.Set, c.Cmd.Name)
+	c.Int(int64(len(result.Names)))
 }
 
 // sinterCard mirrors t_set.c:sinterCardCommand.
@@ -110,7 +73,7 @@ func sinterCard(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	count := int64(0)
-	for range commonMembers(sets) {
+	for range store.Common(sets) {
 		if count++; count == limit {
 			break
 		}

@@ -2,7 +2,6 @@ package datacmd
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 	"strings"
 
@@ -50,20 +49,18 @@ func sortCmd(ks *Keyspace, c *client.Conn, readOnly bool) {
 	if s.keep {
 		items = sortable(o, from, end, s.desc && o.Kind != store.Set)
 	} else {
-		items = sortable(o, 0, o.Len(), false)
-		if !ks.order(s, items, from, end) {
+		if items, ok = ks.order(s, sortable(o, 0, o.Len(), false), from, end); !ok {
 			c.Err("ERR One or more scores can't be converted into double")
 			return
 		}
-		items = items[from:end]
 	}
-	var out [][]byte // a nil element is a missing value
-	for _, it := range items {
-		if len(s.gets) == 0 {
-			out = append(out, it)
-		}
-		for _, p := range s.gets {
-			out = append(out, ks.byPattern(p, it))
+	out := items // a nil element is a missing value
+	if len(s.gets) > 0 {
+		out = nil
+		for _, it := range items {
+			for _, p := range s.gets {
+				out = append(out, ks.byPattern(p, it))
+			}
 		}
 	}
 	if s.store == nil {
@@ -154,11 +151,13 @@ func sortable(o *store.Object, from, to int, reversed bool) (items [][]byte) {
 	}
 	switch o.Kind {
 	case store.Set:
+		items = make([][]byte, 0, to-from)
 		for i := from; i < to; i++ {
 			name, _ := o.Dict().At(i)
 			items = append(items, []byte(name))
 		}
 	case store.SortedSet:
+		items = make([][]byte, 0, to-from)
 		for m := range o.ZSet().Range(from, to) {
 			items = append(items, []byte(m.Member))
 		}
@@ -171,62 +170,62 @@ func sortable(o *store.Object, from, to int, reversed bool) (items [][]byte) {
 	return items
 }
 
-// order sorts items so that at least [from, end) is in its final order. It returns false if a weight is not a number. Mirrors
-// sort.c:sortCompare.
-func (ks *Keyspace) order(s sorting, items [][]byte, from, end int) bool {
-	type weighed struct {
-		item, by []byte
-		score    float64
-		position int
+// weighed is an element of SORT. It has no pointers, so it is cheap to move.
+type weighed struct {
+	score    float64 // zero with ALPHA, and negated with DESC
+	position int
+}
+
+// order returns the elements [from, end) of the sorted items. ok is false if a weight is not a number. Mirrors sort.c:sortCompare.
+func (ks *Keyspace) order(s sorting, items [][]byte, from, end int) (sorted [][]byte, ok bool) {
+	sign := 1 - 2*cstr.BoolInt(s.desc)
+	ws, texts := make([]weighed, len(items)), items // texts decide between equal scores; nil comes first
+	if s.alpha {
+		texts = make([][]byte, len(items))
 	}
-	all, ws := make([]weighed, len(items)), make([]*weighed, len(items))
-	for i, it := range items {
-		w := &all[i]
-		*w = weighed{item: it, by: it, position: i}
+	for i, by := range items {
+		ws[i].position = i
 		if s.by != nil {
-			w.by = ks.byPattern(s.by, it)
+			by = ks.byPattern(s.by, by)
 		}
-		if !s.alpha && w.by != nil {
-			var ok bool
-			if w.score, ok = cstr.FastFloat(w.by); !ok {
-				return false
-			}
-		}
-		if end := bytes.IndexByte(w.by, 0); s.store == nil && end >= 0 {
-			w.by = w.by[:end] // strcoll in the C locale
-		}
-		ws[i] = w
-	}
-	order := func(a, b *weighed) int {
-		var r int
 		switch {
-		case !s.alpha:
-			if r = cmp.Compare(a.score, b.score); r == 0 {
-				r = bytes.Compare(a.item, b.item)
-			}
-		case a.by == nil || b.by == nil:
-			r = cstr.BoolInt(a.by != nil) - cstr.BoolInt(b.by != nil)
+		case s.alpha && s.store == nil:
+			texts[i], _, _ = bytes.Cut(by, []byte{0}) // strcoll in the C locale
+		case s.alpha:
+			texts[i] = by
 		default:
-			r = bytes.Compare(a.by, b.by)
+			score, ok := cstr.FastFloat(by)
+			if !ok {
+				return nil, false
+			}
+			ws[i].score = score * float64(sign)
 		}
-		if s.desc {
-			return -r
+	}
+	stable := s.by == nil || end-from == len(ws) // otherwise equal elements end where Redis's partial sort leaves them
+	compare := func(a, b weighed) int {
+		if a.score != b.score {
+			return 1 - 2*cstr.BoolInt(a.score < b.score)
 		}
-		return r
+		x, y := texts[a.position], texts[b.position]
+		r := bytes.Compare(x, y)
+		if r == 0 {
+			r = cstr.BoolInt(x != nil) - cstr.BoolInt(y != nil)
+		}
+		if r == 0 && stable {
+			return a.position - b.position
+		}
+		return sign * r
 	}
-	stable := func(a, b *weighed) int { return cmp.Or(order(a, b), a.position-b.position) }
-	switch {
-	case end-from == len(ws):
-		slices.SortFunc(ws, stable)
-	case s.by != nil:
-		sortWindow(ws, order, from, end-1)
-	default:
-		sortWindow(ws, stable, from, end-1)
+	if end-from == len(ws) {
+		slices.SortFunc(ws, compare)
+	} else {
+		sortWindow(ws, compare, from, end-1)
 	}
-	for i := range ws {
-		items[i] = ws[i].item
+	sorted = make([][]byte, end-from)
+	for i, w := range ws[from:end] {
+		sorted[i] = items[w.position]
 	}
-	return true
+	return sorted, true
 }
 
 // byPattern returns the value that a pattern selects for an element, or nil. "*" and "->" count only before a NUL. Mirrors

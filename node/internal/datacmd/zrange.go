@@ -106,10 +106,13 @@ func span(z *store.ZSet, t rangeType, lo, hi bound, reverse bool) (from, to int)
 		to = z.Rank(func(m store.Scored) bool { return hi.above(t, m) })
 		return from, max(from, to)
 	}
-	ms := z.All()
-	if lo.below(t, ms[len(ms)-1]) || hi.above(t, ms[0]) {
+	if lo.below(t, z.At(z.Len()-1)) || hi.above(t, z.At(0)) {
 		return 0, 0
 	}
+	if lo.inf < 0 && hi.inf > 0 {
+		return 0, z.Len()
+	}
+	ms := z.All()
 	if reverse {
 		for to = len(ms); to > 0 && hi.above(t, ms[to-1]); {
 			to--
