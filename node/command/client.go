@@ -44,6 +44,13 @@ func (c *Client) Subscribed() bool { return c.conn().Subscriptions() > 0 }
 // Replica reports whether the client gets the replication stream.
 func (c *Client) Replica() bool { return c.conn().IsReplica() }
 
+// Recycle offers the memory of a former Out, which has been written, for the next large reply.
+func (c *Client) Recycle(out []byte) {
+	if !c.Replica() { // replicas may share their output
+		c.conn().Recycle(out)
+	}
+}
+
 // Pending returns how many bytes of the replication stream are held back until the replica has its snapshot.
 func (c *Client) Pending() int64 { return c.conn().Pending() }
 

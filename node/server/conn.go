@@ -198,8 +198,8 @@ func (s *server) flush(cl *command.Client) {
 		s.output.note(s.now, c.queued()+int64(len(cl.Out)))
 		if keep {
 			c.write(cl.Out)
-		} else {
-			c.writeOwned(cl.Out)
+		} else if kept := c.writeOwned(cl.Out); !kept {
+			cl.Recycle(cl.Out)
 		}
 		cl.BytesOut += int64(len(cl.Out))
 		if cl.Replica() {

@@ -178,15 +178,18 @@ func (s *socket) write(b []byte) {
 	s.pending = append(s.pending, b...)
 }
 
-func (s *socket) writeOwned(b []byte) {
+func (s *socket) writeOwned(b []byte) (kept bool) {
 	if s.closed || s.ending || s.broken || len(s.pending) > 0 {
 		s.write(b)
-		return
+		return false
 	}
-	if n := s.put(b); n < len(b) && !s.broken {
-		s.pending, s.written = b, n
-		s.watch(unix.EPOLLIN | unix.EPOLLOUT)
+	n := s.put(b)
+	if n == len(b) || s.broken {
+		return false
 	}
+	s.pending, s.written = b, n
+	s.watch(unix.EPOLLIN | unix.EPOLLOUT)
+	return true
 }
 
 // put writes as much of b as the kernel accepts, and returns that length.
@@ -209,6 +212,7 @@ func (s *socket) drain(of *server) {
 	case s.ending:
 		s.close()
 	default:
+		s.c.client.Recycle(s.pending)
 		s.pending, s.written = nil, 0
 		s.watch(unix.EPOLLIN)
 		of.startSending(s.c)

@@ -16,8 +16,8 @@ type stream interface {
 	io.Reader
 	// write queues a copy of b. Errors surface at Read.
 	write(b []byte)
-	// writeOwned is like write, but may keep b. The caller must not reuse it.
-	writeOwned(b []byte)
+	// writeOwned is like write, but may keep b, which the caller must then not reuse.
+	writeOwned(b []byte) (kept bool)
 	// queued returns the number of bytes waiting to be written.
 	queued() int64
 	// end closes the connection after the pending output, or immediately if now is true.
@@ -57,7 +57,10 @@ func (e *clientReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func (e *clientReader) writeOwned(b []byte) { e.write(b) }
+func (e *clientReader) writeOwned(b []byte) (kept bool) {
+	e.write(b)
+	return false
+}
 
 func (e *clientReader) borrow() (net.Conn, func(), error) { return e.nc, func() {}, nil }
 

@@ -4,6 +4,7 @@ package client
 import (
 	"slices"
 	"strings"
+	"weak"
 
 	"github.com/slotdiff/slotdiff/node/command/acl"
 	"github.com/slotdiff/slotdiff/node/command/table"
@@ -50,6 +51,8 @@ type Conn struct {
 	Out               []byte // replies and pushes that the driver has not taken yet
 	Inline            bool   // the current command came in the inline protocol
 	BytesIn, BytesOut int64  // what the driver has read from the connection and taken from Out
+
+	spare weak.Pointer[[]byte] // see [Conn.Recycle]
 
 	Flags                     Flag
 	Proto                     int // the RESP version, 2 or 3

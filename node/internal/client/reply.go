@@ -19,10 +19,16 @@ func (c *Conn) Status(s string) { c.Out = resp.AppendSimple(c.Out, s) }
 func (c *Conn) Int(n int64) { c.Out = resp.AppendInt(c.Out, n) }
 
 // Bulk replies with a bulk string.
-func (c *Conn) Bulk(b []byte) { c.Out = resp.AppendBulk(c.Out, b) }
+func (c *Conn) Bulk(b []byte) {
+	c.reserve(len(b))
+	c.Out = resp.AppendBulk(c.Out, b)
+}
 
 // Text is Bulk for a string.
-func (c *Conn) Text(s string) { c.Out = resp.AppendBulkString(c.Out, s) }
+func (c *Conn) Text(s string) {
+	c.reserve(len(s))
+	c.Out = resp.AppendBulkString(c.Out, s)
+}
 
 // Array begins an array of n elements.
 func (c *Conn) Array(n int) { c.Out = resp.AppendArray(c.Out, n) }
@@ -84,6 +90,7 @@ func (c *Conn) Push(n int) {
 // Verbatim replies with a verbatim string, or a bulk string in RESP2.
 func (c *Conn) Verbatim(text []byte) {
 	if c.Proto == 3 {
+		c.reserve(len(text))
 		c.Out = resp.AppendVerbatim(c.Out, [3]byte{'t', 'x', 't'}, text)
 	} else {
 		c.Bulk(text)
