@@ -94,7 +94,8 @@ type Engine struct {
 	busPort int
 	onDrift func(cluster.Time, cluster.Drift) // may be nil
 
-	infoText []byte // the buffer of INFO, which is reused so that polling makes little garbage
+	infoSections []infoSection // nil until the first INFO
+	infoText     []byte        // the buffer of INFO, which is reused so that polling makes little garbage
 }
 
 // New returns an engine without clients.

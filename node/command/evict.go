@@ -88,13 +88,13 @@ func (e *Engine) evictionCandidate() (worst *store.Object) {
 // oomText is shared.oomerr.
 const oomText = "OOM command not allowed when used memory > 'maxmemory'."
 
-// SetOwnHeap declares whether the node has the process to itself, in which case INFO may run the garbage collector.
+// SetOwnHeap declares whether the node has the process to itself, in which case the whole heap is its memory.
 func (e *Engine) SetOwnHeap(own bool) { e.stats.Heap.Own = own }
 
 // reportedMemory returns used_memory.
 func (e *Engine) reportedMemory() int64 {
-	used, collected := e.stats.Heap.Report(e.propagation.Changes)
-	if collected && e.clients.Depth == 1 && e.lua.running == nil {
+	used, counted := e.stats.Heap.Report(e.propagation.Changes)
+	if counted && e.clients.Depth == 1 && e.lua.running == nil {
 		e.outOfMemory() // the check before this command used a stale figure
 		return e.stats.Heap.Live
 	}

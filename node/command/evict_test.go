@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"runtime"
+	runtimedebug "runtime/debug"
 	"strings"
 	"testing"
 
@@ -87,25 +88,37 @@ func TestUsedMemoryLeavesOutGarbage(t *testing.T) {
 	}
 }
 
-// INFO collects garbage only on a nearly empty node whose keys have changed.
-func TestInfoRarelyCollects(t *testing.T) {
+func TestInfoNeverCollects(t *testing.T) {
 	r := newRig(t)
 	r.e.SetOwnHeap(true)
 	runtime.GC()
-	check := func(when string, want bool) {
-		t.Helper()
-		if _, got := r.e.stats.Heap.Report(r.e.propagation.Changes); got != want {
-			t.Errorf("%s: collected is %v", when, got)
-		}
-	}
-	check("at first", true)
-	check("without a change", false)
-	r.eval("SET", "b", "v")
-	check("after a write", true)
-	for i := range 1000 {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for i := range 600 {
 		r.eval("SET", fmt.Sprint("{b}", i), "v")
+		r.eval("INFO", "memory")
 	}
-	check("with many keys", false)
+	runtime.ReadMemStats(&after)
+	if n := after.NumForcedGC - before.NumForcedGC; n > 0 {
+		t.Errorf("%d collections", n)
+	}
+}
+
+// On a nearly empty node, used_memory follows the keys, whatever garbage is made meanwhile.
+func TestUsedMemoryCountsKeys(t *testing.T) {
+	r := newRig(t)
+	r.e.SetOwnHeap(true)
+	runtime.GC()
+	defer runtimedebug.SetGCPercent(runtimedebug.SetGCPercent(-1))
+	const size = 1 << 20
+	before := r.e.reportedMemory()
+	for range 4 {
+		r.eval("DEL", "b")
+		r.eval("SETRANGE", "b", fmt.Sprint(size-100), "x")
+	}
+	if grown := r.e.reportedMemory() - before; grown < size || grown > size+size/10 {
+		t.Errorf("used_memory has grown by %d bytes for a value of %d", grown, size)
+	}
 }
 
 // Under a tight limit, working buffers cause no eviction, but data still counts.

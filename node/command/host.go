@@ -172,6 +172,8 @@ type Gauges interface {
 	Usage() Usage
 	// Traffic is a cheaper Usage that fills in only the byte counters.
 	Traffic() Usage
+	// Memory returns the resident set of the process and the memory of the machine, in bytes.
+	Memory() (resident, machine int64)
 }
 
 // noGauges stands in for a host that measures nothing.
@@ -180,6 +182,8 @@ type noGauges struct{}
 func (noGauges) Micros() int64  { return 0 }
 func (noGauges) Usage() Usage   { return Usage{} }
 func (noGauges) Traffic() Usage { return Usage{} }
+
+func (noGauges) Memory() (resident, machine int64) { return 0, 0 }
 
 // Usage is what the process has used. Its fields are documented in node/internal/env.
 type Usage env.Usage

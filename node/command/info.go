@@ -18,8 +18,8 @@ type infoSection struct {
 	fields      func(add func(name string, value any))
 }
 
-// infoSections returns the sections in Redis's order.
-func (e *Engine) infoSections() []infoSection {
+// newInfoSections returns the sections in Redis's order.
+func (e *Engine) newInfoSections() []infoSection {
 	return []infoSection{
 		{"server", "Server", true, e.infoServer},
 		{"clients", "Clients", true, e.infoClients},
@@ -46,7 +46,10 @@ func (e *Engine) appendInfo(b []byte, words []string) []byte {
 	byDefault := len(words) == 0 || slices.Contains(words, "default")
 	add := func(name string, value any) { b = appendInfoField(b, name, value) }
 	start := len(b)
-	for _, s := range e.infoSections() {
+	if e.infoSections == nil {
+		e.infoSections = e.newInfoSections()
+	}
+	for _, s := range e.infoSections {
 		if !all && !(byDefault && s.byDefault) && !slices.Contains(words, s.name) {
 			continue
 		}

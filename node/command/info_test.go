@@ -44,16 +44,19 @@ func TestInfoFields(t *testing.T) {
 type testGauges struct {
 	now, step int64
 	usage     Usage
+	resident  int64
 }
 
 func (g *testGauges) Micros() int64  { g.now += g.step; return g.now }
 func (g *testGauges) Usage() Usage   { return g.usage }
 func (g *testGauges) Traffic() Usage { return g.usage }
 
+func (g *testGauges) Memory() (resident, machine int64) { return g.resident, 0 }
+
 // Execution time is charged to the command and to the slot of its keys.
 func TestCommandTimes(t *testing.T) {
 	r := newRig(t)
-	r.e.env.Gauges = envGauges{&testGauges{step: 5, usage: Usage{Resident: 1 << 20, UserCPU: 1_500_000, Received: 1000}}}
+	r.e.env.Gauges = envGauges{&testGauges{step: 5, resident: 1 << 20, usage: Usage{UserCPU: 1_500_000, Received: 1000}}}
 	r.eval("CONFIG", "SET", "cluster-slot-stats-enabled", "cpu")
 	for range 3 {
 		r.eval("SET", "b", "v")
@@ -89,7 +92,7 @@ func TestMemoryDoctor(t *testing.T) {
 	expect("this instance is empty", false)
 
 	expect("High total RSS", false)
-	r.e.env.Gauges = envGauges{&testGauges{usage: Usage{Resident: 1 << 40}}}
+	r.e.env.Gauges = envGauges{&testGauges{resident: 1 << 40}}
 	expect("High total RSS: The process holds 1.00T", true)
 
 	expect("Many scripts", false)

@@ -148,7 +148,10 @@ func (e *Engine) refusesScript(s *scripting.Script, ro bool) string {
 func (r *scriptRun) Legacy() bool { return r.e.settings.LuaEnableDeprecatedAPI }
 
 // ScriptMemory implements script.MemoryHost. The other half is for garbage and for everything else.
-func (r *scriptRun) ScriptMemory() uint64 { return uint64(r.e.env.Gauges.Usage().Machine / 2) }
+func (r *scriptRun) ScriptMemory() uint64 {
+	_, machine := r.e.env.Gauges.Memory()
+	return uint64(machine / 2)
+}
 
 // SetRepl implements script.ReplHost.
 func (r *scriptRun) SetRepl(log, replicas bool) { r.noLog, r.noReplicas = !log, !replicas }

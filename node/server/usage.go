@@ -31,11 +31,15 @@ func (h *host) Usage() command.Usage {
 		_, _, u.OwnThread = threadCPU()
 		u.ThreadUserCPU = u.Busy
 	}
+	return u
+}
+
+// Memory implements command.Gauges.
+func (h *host) Memory() (resident, machine int64) {
 	if h.resident.at == 0 || h.now-h.resident.at >= residentPeriod {
 		h.resident = residentSample{residentMemory(), h.now}
 	}
-	u.Resident, u.Machine = h.resident.bytes, machineMemory()
-	return u
+	return h.resident.bytes, machineMemory()
 }
 
 // residentSample is the resident memory of the process at a time in ms.

@@ -60,7 +60,10 @@ func (ks *Keyspace) now() int64 { return ks.Clock.Now.Ms() }
 // from a failed allocation, and a growing buffer needs twice its size for a moment.
 func (ks *Keyspace) tooLarge(c *client.Conn, bytes int64) bool {
 	const alwaysTried = 1 << 30 // twice the default of proto-max-bulk-len
-	if bytes <= alwaysTried || bytes <= cmp.Or(ks.Gauges.Usage().Machine, assumedMachine)/4 {
+	if bytes <= alwaysTried {
+		return false
+	}
+	if _, machine := ks.Gauges.Memory(); bytes <= cmp.Or(machine, assumedMachine)/4 {
 		return false
 	}
 	c.Err("ERR Insufficient memory, the command needs " + stats.Human(bytes) + " at once")

@@ -47,11 +47,11 @@ type Gauges interface {
 	Micros() int64
 	Usage() Usage
 	Traffic() Usage
+	Memory() (resident, machine int64)
 }
 
 // Usage is what the process has used.
 type Usage struct {
-	Resident, Machine   int64 // the resident set and the machine's memory, in bytes
 	UserCPU, SystemCPU  int64 // processor time, in microseconds
 	Received, Sent      int64 // bytes from and to clients
 	MasterIn, ReplicaIn int64 // bytes from the master and to replicas

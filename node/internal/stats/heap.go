@@ -16,12 +16,16 @@ type Heap struct {
 	*env.Env
 	// Own is set if the process holds nothing but this node.
 	Own bool
-	// Live is the size after the last collection, less what was freed since. All sizes are in bytes.
+	// Live is the size after the last collection or count, less what was freed since. All sizes are in bytes.
 	Live int64
 	// Exempt is the part of Live that is replica output. Evicting keys would only add to it.
 	Exempt int64
 	// overhead is the memory other than keys, subscriptions and client input when the limit took effect.
 	overhead int64
+	// excess is how far that memory had outgrown overhead and workingRoom at the last collection.
+	excess int64
+	// measured is when Live was last held against the limit.
+	measured clock.Real
 	// cleaned is when the last collection ended, took its duration in microseconds, and allocated the bytes left in use.
 	cleaned         clock.Real
 	took, allocated int64
@@ -55,6 +59,7 @@ func (h *Heap) Measure(limit int64) int64 {
 	if used <= limit {
 		return used
 	}
+	h.measured = h.Clock.Now
 	slack := max(limit/CollectPart, 1<<20)
 	if h.Own && limit <= smallHeap && h.Live <= limit { // collections are cheap, and 1 MB of slack is too coarse
 		slack = max(limit-h.Live, 32<<10)
@@ -72,23 +77,34 @@ func (h *Heap) Collect() {
 	h.allocated = int64(UsedMemory())
 	h.Live, h.Exempt = h.allocated, h.Clients.ReplicaOutput()
 	if h.Own && h.Live <= smallHeap {
-		overhead := h.Live - h.Exempt
-		h.DB.Values(func(o *store.Object) { overhead -= Footprint(o) })
-		for _, c := range h.Clients.All {
-			overhead -= h.Clients.Buffers(c).Query + subscriptionBytes(c)
-		}
-		if h.overhead == 0 || h.Settings.MaxMemory == 0 {
+		overhead := h.Live - h.Exempt - h.keyBytes() - h.clientBytes()
+		if h.overhead == 0 || overhead < h.overhead || h.Settings.MaxMemory == 0 {
 			h.overhead = overhead
 		}
-		h.Live -= min(max(overhead-h.overhead, 0), workingRoom)
+		working := min(overhead-h.overhead, workingRoom)
+		h.Live, h.excess = h.Live-working, overhead-h.overhead-working
 	}
 	h.took, h.cleaned = h.Gauges.Micros()-began, h.Clock.Now
 }
 
-// Metrics of the heap, in bytes.
+func (h *Heap) keyBytes() (n int64) {
+	h.DB.Values(func(o *store.Object) { n += Footprint(o) })
+	return n
+}
+
+// clientBytes returns the memory of the clients' input and subscriptions.
+func (h *Heap) clientBytes() (n int64) {
+	for _, c := range h.Clients.All {
+		n += h.Clients.Buffers(c).Query + subscriptionBytes(c)
+	}
+	return n
+}
+
+// Metrics of the heap.
 const (
-	heapInUse = "/memory/classes/heap/objects:bytes" // live objects, and garbage that is not swept yet
-	heapLive  = "/gc/heap/live:bytes"                // at the last collection
+	heapInUse   = "/memory/classes/heap/objects:bytes" // live objects, and garbage that is not swept yet
+	heapLive    = "/gc/heap/live:bytes"                // at the last collection
+	collections = "/gc/cycles/total:gc-cycles"
 )
 
 func readMetric(name string) uint64 {

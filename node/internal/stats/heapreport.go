@@ -1,11 +1,11 @@
 package stats
 
-import "github.com/slotdiff/slotdiff/node/internal/clock"
-
-// reports is what [Heap.Report] remembers of its collections.
+// reports is what [Heap.Report] remembers between calls.
 type reports struct {
-	dataset dataset    // at the last one
-	paid    clock.Mono // when the pauses for all of them will have passed
+	dataset  dataset // at the last count of the keys
+	keyBytes int64
+	// collections is the number of the runtime's collections at the last estimate of the overhead.
+	collections uint64
 }
 
 // dataset identifies a state of the keyspace. The count of changes is not enough, because a save resets it.
@@ -15,38 +15,46 @@ type dataset struct {
 }
 
 const (
-	// fewKeys is the number of keys up to which the heap may be mostly garbage, and is collected in a few milliseconds.
+	// fewKeys is the number of keys up to which the heap may be mostly garbage, and the keys are counted in a few microseconds.
 	fewKeys = 500
-	// reportPause is the pause that a collection for a report costs, as a multiple of its duration.
-	reportPause = 100
-	// reportCredit is how many ms of such pauses may be outstanding, so that the few reports of a test are all exact.
-	reportCredit = 10_000
+	// emptyHeap is about the live size of a node that has just started, in bytes.
+	emptyHeap = 1 << 20
 )
 
-// Report returns used_memory, and whether it has collected garbage for that. changes is the count of changes since the last save.
+// Report returns used_memory, and whether that is a new value of [Heap.Live]. It never collects garbage. changes is the count of changes
+// since the last save.
 //
 // The figure normally includes garbage, up to maxmemory. But tests read it from a nearly empty node and set maxmemory slightly above it. For
-// that limit to behave as in Redis, such a node collects first.
-func (h *Heap) Report(changes int64) (used int64, collected bool) {
-	if now := (dataset{changes, h.DB.Len()}); h.reportCollects(now) {
-		h.Collect()
-		h.reports = reports{now, max(h.reports.paid, h.Clock.Mono) + clock.Mono(h.took*reportPause/1000)}
+// that limit to behave as in Redis, such a node adds up its keys and clients, and what the last collection found beside them.
+func (h *Heap) Report(changes int64) (used int64, counted bool) {
+	used = int64(UsedMemory())
+	switch {
+	case !h.CheapToCollect():
+		return used, false
+	case h.DB.Len() <= fewKeys:
+		h.count(dataset{changes, h.DB.Len()})
+		h.Live = min(h.Live, used)
 		return h.Live, true
+	case h.Settings.MaxMemory > 0 && used > h.Settings.MaxMemory && h.measured == h.Clock.Now:
+		return h.Live, false
 	}
-	if limit := h.Settings.MaxMemory; limit > 0 && h.CheapToCollect() {
-		return h.Measure(limit), false
-	}
-	return int64(UsedMemory()), false
+	return used, false
 }
 
-func (h *Heap) reportCollects(now dataset) bool {
-	switch {
-	case now.keys > fewKeys:
-		return false
-	case h.reports.paid != 0 && now == h.reports.dataset:
-		return false
-	case h.reports.paid.Sub(h.Clock.Mono) > reportCredit:
-		return false
+// count updates Live and Exempt without a collection.
+func (h *Heap) count(now dataset) {
+	if now != h.reports.dataset {
+		h.reports.dataset, h.reports.keyBytes = now, h.keyBytes()
 	}
-	return h.CheapToCollect()
+	h.Exempt = h.Clients.ReplicaOutput()
+	data := h.reports.keyBytes + h.clientBytes() + h.Exempt
+	unlimited := h.Settings.MaxMemory == 0
+	if n := readMetric(collections); h.overhead == 0 || unlimited && n != h.reports.collections {
+		h.reports.collections = n
+		h.overhead = max(int64(readMetric(heapLive))-data, emptyHeap) // the data may be newer than the collection
+	}
+	if unlimited {
+		h.excess = 0
+	}
+	h.Live = data + h.overhead + h.excess
 }

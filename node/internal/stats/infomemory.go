@@ -28,41 +28,64 @@ func Percent(part, whole int64) float64 {
 	return float64(part) / float64(whole) * 100
 }
 
+// memoryFacts are the numbers that INFO memory, MEMORY STATS and MEMORY DOCTOR report, in bytes.
+type memoryFacts struct {
+	MemoryUse
+	peak, resident, machine int64
+	overhead, dataset       int64 // the parts of Total
+	allocated, active, heap int64 // see [allocatorMemory]
+	clients, replicas       int64 // their buffers
+	links                   int64
+}
+
+func (s *Stats) memoryFacts() memoryFacts {
+	m := memoryFacts{MemoryUse: s.source.MemoryUse(), replicas: s.Clients.ReplicaOutput(), links: s.linkMemory()}
+	s.peak.note(m.Total, s.Clock.Now)
+	m.peak = s.peak.bytes
+	m.resident, m.machine = s.Gauges.Memory()
+	m.overhead = min(m.Total, s.StartupMemory)
+	m.dataset = m.Total - m.overhead
+	m.allocated, m.active, m.heap = allocatorMemory()
+	for _, c := range s.Clients.All {
+		if !c.IsReplica() {
+			m.clients += s.Clients.Buffers(c).Total
+		}
+	}
+	return m
+}
+
 // InfoMemory mirrors the section of server.c:genRedisInfoString. The allocator is Go's, which never defragments. Lua has no heap of its
 // own, so the fields for its virtual machines are 0.
 func (s *Stats) InfoMemory(add func(string, any)) {
-	use := s.source.MemoryUse()
-	used, u := use.Total, s.Gauges.Usage()
-	s.peak.note(used, s.Clock.Now)
-	data := used - s.StartupMemory
+	m := s.memoryFacts()
+	used := m.Total
 	sized := func(name string, n int64) {
 		add(name, n)
 		add(name+"_human", Human(n))
 	}
 	sized("used_memory", used)
-	sized("used_memory_rss", u.Resident)
-	sized("used_memory_peak", s.peak.bytes)
+	sized("used_memory_rss", m.resident)
+	sized("used_memory_peak", m.peak)
 	add("used_memory_peak_time", s.peak.at.Seconds())
-	add("used_memory_peak_perc", twoDecimals(Percent(used, s.peak.bytes))+"%")
-	add("used_memory_overhead", min(used, s.StartupMemory))
+	add("used_memory_peak_perc", twoDecimals(Percent(used, m.peak))+"%")
+	add("used_memory_overhead", m.overhead)
 	add("used_memory_startup", s.StartupMemory)
-	add("used_memory_dataset", max(data, 0))
-	add("used_memory_dataset_perc", twoDecimals(Percent(max(data, 0), used))+"%")
-	allocated, active, resident := allocatorMemory()
-	add("allocator_allocated", allocated)
-	add("allocator_active", active)
-	add("allocator_resident", resident)
+	add("used_memory_dataset", m.dataset)
+	add("used_memory_dataset_perc", twoDecimals(Percent(m.dataset, used))+"%")
+	add("allocator_allocated", m.allocated)
+	add("allocator_active", m.active)
+	add("allocator_resident", m.heap)
 	add("allocator_muzzy", 0)
-	sized("total_system_memory", u.Machine)
+	sized("total_system_memory", m.machine)
 
-	scripts, libraries := use.ScriptBytes, use.LibraryBytes
+	scripts, libraries := m.ScriptBytes, m.LibraryBytes
 	add("used_memory_lua", 0)
 	add("used_memory_vm_eval", 0)
 	add("used_memory_lua_human", Human(0))
 	add("used_memory_scripts_eval", scripts)
-	add("number_of_cached_scripts", use.Scripts)
-	add("number_of_functions", use.Functions)
-	add("number_of_libraries", use.Libraries)
+	add("number_of_cached_scripts", m.Scripts)
+	add("number_of_functions", m.Functions)
+	add("number_of_libraries", m.Libraries)
 	add("used_memory_vm_functions", 0)
 	sized("used_memory_vm_total", 0)
 	add("used_memory_functions", libraries)
@@ -78,29 +101,22 @@ func (s *Stats) InfoMemory(add func(string, any)) {
 		add(name+"_ratio", twoDecimals(r))
 		add(name+"_bytes", a-b)
 	}
-	ratio("allocator_frag", active, allocated)
-	ratio("allocator_rss", resident, active)
-	ratio("rss_overhead", u.Resident, resident)
-	ratio("mem_fragmentation", u.Resident, used)
+	ratio("allocator_frag", m.active, m.allocated)
+	ratio("allocator_rss", m.heap, m.active)
+	ratio("rss_overhead", m.resident, m.heap)
+	ratio("mem_fragmentation", m.resident, used)
 
-	clients, replicas := int64(0), s.Clients.ReplicaOutput()
-	for _, c := range s.Clients.All {
-		if !c.IsReplica() {
-			clients += s.Clients.Buffers(c).Total
-		}
-	}
-	backlog := use.Backlog
-	add("mem_not_counted_for_evict", replicas)
-	add("mem_replication_backlog", backlog)
-	add("mem_total_replication_buffers", backlog+replicas)
-	add("mem_replica_full_sync_buffer", use.FullSyncBuffer)
-	add("mem_clients_slaves", replicas)
-	add("mem_clients_normal", clients)
-	add("mem_cluster_slot_migration_output_buffer", use.MigrationOut)
-	add("mem_cluster_slot_migration_input_buffer", use.MigrationIn)
-	add("mem_cluster_slot_migration_input_buffer_peak", use.MigrationPeak)
-	add("mem_cluster_links", s.linkMemory())
-	add("mem_aof_buffer", use.AOFBuffer)
+	add("mem_not_counted_for_evict", m.replicas)
+	add("mem_replication_backlog", m.Backlog)
+	add("mem_total_replication_buffers", m.Backlog+m.replicas)
+	add("mem_replica_full_sync_buffer", m.FullSyncBuffer)
+	add("mem_clients_slaves", m.replicas)
+	add("mem_clients_normal", m.clients)
+	add("mem_cluster_slot_migration_output_buffer", m.MigrationOut)
+	add("mem_cluster_slot_migration_input_buffer", m.MigrationIn)
+	add("mem_cluster_slot_migration_input_buffer_peak", m.MigrationPeak)
+	add("mem_cluster_links", m.links)
+	add("mem_aof_buffer", m.AOFBuffer)
 	add("mem_allocator", "go")
 	add("mem_overhead_db_hashtable_rehashing", 0)
 	add("active_defrag_running", 0)

@@ -30,40 +30,26 @@ func memoryUsage(s *Stats, c *client.Conn) {
 	}
 }
 
-// memoryFacts returns the numeric fields of INFO memory by name.
-func (s *Stats) memoryFacts() map[string]int64 {
-	out := map[string]int64{}
-	s.InfoMemory(func(name string, v any) {
-		switch v := v.(type) {
-		case int:
-			out[name] = int64(v)
-		case int64:
-			out[name] = v
-		}
-	})
-	return out
-}
-
 // memoryStats mirrors the STATS part of object.c:memoryCommand.
 func memoryStats(s *Stats, c *client.Conn) {
 	m := s.memoryFacts()
-	used, resident, keys := m["used_memory"], m["used_memory_rss"], int64(s.DB.Len())
+	used, resident, keys := m.Total, m.resident, int64(s.DB.Len())
 	main, expires := s.DB.IndexBytes()
-	allocated, active, heap := m["allocator_allocated"], m["allocator_active"], m["allocator_resident"]
+	allocated, active, heap := m.allocated, m.active, m.heap
 	c.Map(33 + cstr.BoolInt(keys > 0))
 	ratio := func(name string, f float64) { c.Text(name); c.Double(f) }
-	c.IntField("peak.allocated", m["used_memory_peak"])
+	c.IntField("peak.allocated", m.peak)
 	c.IntField("total.allocated", used)
-	c.IntField("startup.allocated", m["used_memory_startup"])
-	c.IntField("replication.backlog", m["mem_replication_backlog"])
-	c.IntField("replica.fullsync.buffer", m["mem_replica_full_sync_buffer"])
-	c.IntField("clients.slaves", m["mem_clients_slaves"])
-	c.IntField("clients.normal", m["mem_clients_normal"])
-	c.IntField("cluster.links", m["mem_cluster_links"])
-	c.IntField("aof.buffer", m["mem_aof_buffer"])
-	c.IntField("lua.caches", m["used_memory_scripts_eval"])
-	c.IntField("functions.caches", m["used_memory_functions"])
-	c.IntField("script.VMs", m["used_memory_vm_total"])
+	c.IntField("startup.allocated", s.StartupMemory)
+	c.IntField("replication.backlog", m.Backlog)
+	c.IntField("replica.fullsync.buffer", m.FullSyncBuffer)
+	c.IntField("clients.slaves", m.replicas)
+	c.IntField("clients.normal", m.clients)
+	c.IntField("cluster.links", m.links)
+	c.IntField("aof.buffer", m.AOFBuffer)
+	c.IntField("lua.caches", m.ScriptBytes)
+	c.IntField("functions.caches", m.LibraryBytes)
+	c.IntField("script.VMs", 0)
 	if keys > 0 {
 		c.Text("db.0")
 		c.Map(2)
@@ -72,13 +58,13 @@ func memoryStats(s *Stats, c *client.Conn) {
 	}
 	c.IntField("overhead.db.hashtable.lut", main)
 	c.IntField("overhead.db.hashtable.rehashing", 0)
-	c.IntField("overhead.total", m["used_memory_overhead"])
+	c.IntField("overhead.total", m.overhead)
 	c.IntField("db.dict.rehashing.count", 0)
 	c.IntField("keys.count", keys)
-	c.IntField("keys.bytes-per-key", m["used_memory_dataset"]/max(keys, 1))
-	c.IntField("dataset.bytes", m["used_memory_dataset"])
-	ratio("dataset.percentage", Percent(m["used_memory_dataset"], used))
-	ratio("peak.percentage", Percent(used, m["used_memory_peak"]))
+	c.IntField("keys.bytes-per-key", m.dataset/max(keys, 1))
+	c.IntField("dataset.bytes", m.dataset)
+	ratio("dataset.percentage", Percent(m.dataset, used))
+	ratio("peak.percentage", Percent(used, m.peak))
 	c.IntField("allocator.allocated", allocated)
 	c.IntField("allocator.active", active)
 	c.IntField("allocator.resident", heap)

@@ -25,23 +25,23 @@ func memoryDoctor(s *Stats, c *client.Conn) {
 }
 
 // memoryIssues applies Redis's thresholds to the numbers of INFO memory.
-func memoryIssues(m map[string]int64, clients int64) (issues []string) {
+func memoryIssues(m memoryFacts, clients int64) (issues []string) {
 	note := func(found bool, format string, args ...any) {
 		if found {
 			issues = append(issues, fmt.Sprintf(format, args...))
 		}
 	}
-	used, peak, resident := m["used_memory"], m["used_memory_peak"], m["used_memory_rss"]
+	used, peak, resident := m.Total, m.peak, m.resident
 	note(2*peak > 3*used, "Peak memory: %s are in use, but the peak was %s. MEMORY PURGE returns free memory to the system.",
 		Human(used), Human(peak))
 	note(5*resident > 7*used && resident-used > 10<<20, "High total RSS: The process holds %s for %s in use. Go keeps room for garbage; "+
 		"a lower GOGC reduces it.", Human(resident), Human(used))
-	note(m["mem_clients_slaves"] > 10<<20, "Big replica buffers: %s wait to be sent to replicas. INFO replication shows which one lags.",
-		Human(m["mem_clients_slaves"]))
-	note(m["mem_clients_normal"] > max(clients, 1)*200<<10, "Big client buffers: %d clients hold %s. CLIENT LIST shows which ones.",
-		clients, Human(m["mem_clients_normal"]))
-	note(m["number_of_cached_scripts"] > 1000, "Many scripts: %d scripts are cached. Pass values in KEYS and ARGV instead of generating scripts.",
-		m["number_of_cached_scripts"])
+	note(m.replicas > 10<<20, "Big replica buffers: %s wait to be sent to replicas. INFO replication shows which one lags.",
+		Human(m.replicas))
+	note(m.clients > max(clients, 1)*200<<10, "Big client buffers: %d clients hold %s. CLIENT LIST shows which ones.",
+		clients, Human(m.clients))
+	note(m.Scripts > 1000, "Many scripts: %d scripts are cached. Pass values in KEYS and ARGV instead of generating scripts.",
+		m.Scripts)
 	return issues
 }
 

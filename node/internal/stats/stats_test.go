@@ -61,21 +61,20 @@ func TestHuman(t *testing.T) {
 func TestMemoryIssues(t *testing.T) {
 	const mb = 1 << 20
 	for _, tc := range []struct {
-		field string
-		value int64
+		facts memoryFacts
 		want  string
 	}{
-		{"used_memory_peak", 150 * mb, ""},
-		{"used_memory_peak", 151 * mb, "Peak memory"},
-		{"used_memory_rss", 141 * mb, "High total RSS"},
-		{"mem_clients_slaves", 11 * mb, "Big replica buffers"},
-		{"mem_clients_normal", mb, ""},
-		{"mem_clients_normal", 3 * mb, "Big client buffers"},
-		{"number_of_cached_scripts", 1001, "Many scripts"},
+		{memoryFacts{peak: 150 * mb}, ""},
+		{memoryFacts{peak: 151 * mb}, "Peak memory"},
+		{memoryFacts{resident: 141 * mb}, "High total RSS"},
+		{memoryFacts{replicas: 11 * mb}, "Big replica buffers"},
+		{memoryFacts{clients: mb}, ""},
+		{memoryFacts{clients: 3 * mb}, "Big client buffers"},
+		{memoryFacts{Scripts: 1001}, "Many scripts"},
 	} {
-		facts := map[string]int64{"used_memory": 100 * mb, tc.field: tc.value}
-		if got, _, _ := strings.Cut(strings.Join(memoryIssues(facts, 10), ""), ":"); got != tc.want {
-			t.Errorf("%s is %d: got %q, want %q", tc.field, tc.value, got, tc.want)
+		tc.facts.Total = 100 * mb
+		if got, _, _ := strings.Cut(strings.Join(memoryIssues(tc.facts, 10), ""), ":"); got != tc.want {
+			t.Errorf("%+v: got %q, want %q", tc.facts, got, tc.want)
 		}
 	}
 }
