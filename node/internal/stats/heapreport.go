@@ -18,7 +18,7 @@ const (
 	// fewKeys is the number of keys up to which the heap may be mostly garbage, and the keys are counted in a few microseconds.
 	fewKeys = 500
 	// emptyHeap is about the live size of a node that has just started, in bytes.
-	emptyHeap = 1 << 20
+	emptyHeap = 768 << 10
 )
 
 // Report returns used_memory, and whether that is a new value of [Heap.Live]. It never collects garbage. changes is the count of changes
@@ -51,7 +51,11 @@ func (h *Heap) count(now dataset) {
 	unlimited := h.Settings.MaxMemory == 0
 	if n := readMetric(collections); h.overhead == 0 || unlimited && n != h.reports.collections {
 		h.reports.collections = n
-		h.overhead = max(int64(readMetric(heapLive))-data, emptyHeap) // the data may be newer than the collection
+		found := max(int64(readMetric(heapLive))-data, emptyHeap) // the data may be newer than the collection
+		// A small rise is working buffers, or keys that have been deleted since.
+		if h.overhead == 0 || found < h.overhead || found > h.overhead+workingRoom {
+			h.overhead = found
+		}
 	}
 	if unlimited {
 		h.excess = 0
