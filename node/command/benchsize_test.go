@@ -25,6 +25,8 @@ var sizedCommands = []string{
 	"GEOSEARCH {b}geo FROMLONLAT 10 0.1 BYRADIUS 20 km", "GEOSEARCH {b}geo FROMLONLAT 10 0.1 BYRADIUS 20 km ASC",
 	"XRANGE {b}stream MID + COUNT 100", "XPENDING {b}stream g", "XAUTOCLAIM {b}stream g d 0 MID COUNT 10", "XINFO STREAM {b}stream",
 	"PFADD {b}hll e5", "PFCOUNT {b}hll {b}hll", "PFMERGE {b}merged {b}hll",
+	"SINTER {b}ints {b}ints", "SORT {b}ints", "DUMP {b}ints", "COPY {b}list {b}out REPLACE", "COPY {b}bits {b}out REPLACE",
+	"MEMORY USAGE {b}smallhash", "MEMORY STATS", "LATENCY HISTOGRAM",
 	"COPY {b}zset {b}out REPLACE", "DUMP {b}zset", "DUMP {b}list", "MEMORY USAGE {b}hash",
 	"SCAN 0 COUNT 100", "KEYS *k1*", "RANDOMKEY", "INFO", "INFO memory", "INFO stats",
 	"CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER NODES", "COMMAND", "CONFIG GET *", "CLIENT LIST", "PUBLISH c m",
@@ -38,6 +40,7 @@ func fillSized(r *rig, n int) {
 		run("RPUSH {b}list m%d", i)
 		run("SADD {b}set m%d", i)
 		run("SADD {b}even m%d", 2*i)
+		run("SADD {b}ints %d", i/20)
 		run("HSET {b}hash f%d v", i)
 		run("HSET {b}smallhash f%d v", i/100)
 		run("ZADD {b}zset %d m%[1]d", i)
