@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
 
@@ -69,6 +70,7 @@ func (s *RowStore) store(row register.Row) {
 	case s.bugs.IsUnfixed(sig): // each replay of that bug would be stored
 		return
 	case sig.Crashed(), sig.Leaks():
+	case row.Input.Probe && sig == failure.Hang: // the register has given the server more time before it recorded that
 	case row.Input.Probe && !sig.Refuses(): // no engine reports it, and the machine may be to blame
 		class = judge.Broken
 	default: // it may be the machine's or the input's, which only its engine can tell

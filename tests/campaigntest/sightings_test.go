@@ -82,21 +82,26 @@ func (c *copying) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node,
 	return c.Driver.Start(ctx, spec)
 }
 
-// unreporting is an engine whose server crashes, and which is killed before it has reported that.
+// unreporting is an engine whose server crashes, or hangs in a probe, and which is killed before it has reported that.
 type unreporting struct {
 	finding
 	target oracle.Driver
+	hangs  bool
 	kill   func()
 }
 
 func (u unreporting) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
-	register.BuildOf(u.target).Add(ctx, failure.Crash("signal 11 in getCommand"), "its log")
+	if u.hangs {
+		register.BuildOf(u.target).Add(register.Probing(ctx, "a probe", nil), failure.Hang, "its log")
+	} else {
+		register.BuildOf(u.target).Add(ctx, failure.Crash("signal 11 in getCommand"), "its log")
+	}
 	u.kill()
 	return u.finding.Episode(ctx, seed)
 }
 
 // A copy of the directory stands for what a kill would have left.
-func TestCrashOfAKilledNightFailsTheNext(t *testing.T) {
+func TestFailureOfAKilledNightFailsTheNext(t *testing.T) {
 	t.Parallel()
 	for name, killedNight := range map[string]func(dir string, kill func()){
 		"in its trial": func(dir string, kill func()) {
@@ -106,6 +111,10 @@ func TestCrashOfAKilledNightFailsTheNext(t *testing.T) {
 		"before the engine reports it": func(dir string, kill func()) {
 			target := triage.Watch(dyingOf())
 			nightOn(t, dir, unreporting{target: target, kill: kill}, refkind.Trusted, dyingOf(), target)
+		},
+		"a hang in a probe": func(dir string, kill func()) {
+			target := triage.Watch(dyingOf())
+			nightOn(t, dir, unreporting{target: target, hangs: true, kill: kill}, refkind.Trusted, dyingOf(), target)
 		},
 	} {
 		dir, left := t.TempDir(), t.TempDir()
