@@ -3,7 +3,6 @@ package rdb
 import (
 	"encoding/binary"
 	"hash/crc64"
-	"sync"
 )
 
 // jones is the polynomial of Redis's CRC64, reflected.
@@ -11,7 +10,7 @@ const jones = 0x95ac9329ac4bc9b5
 
 // crcTables has the checksum of every byte that is followed by 0 to 7 zeros. Package crc64 would compute these anew in every call, because
 // it keeps them only for its own polynomials.
-var crcTables = sync.OnceValue(func() *[8]crc64.Table {
+var crcTables = func() *[8]crc64.Table {
 	t := &[8]crc64.Table{*crc64.MakeTable(jones)}
 	for zeros := 1; zeros < len(t); zeros++ {
 		for i, sum := range &t[zeros-1] {
@@ -19,11 +18,11 @@ var crcTables = sync.OnceValue(func() *[8]crc64.Table {
 		}
 	}
 	return t
-})
+}()
 
 // checksum continues a checksum, which starts at 0.
 func checksum(sum uint64, b []byte) uint64 {
-	t := crcTables()
+	t := crcTables
 	for ; len(b) >= 8; b = b[8:] {
 		v := sum ^ binary.LittleEndian.Uint64(b)
 		sum = (t[7][byte(v)] ^ t[6][byte(v>>8)]) ^ (t[5][byte(v>>16)] ^ t[4][byte(v>>24)]) ^
