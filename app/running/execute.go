@@ -1,6 +1,7 @@
 package running
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -65,7 +66,9 @@ func execute(ctx context.Context, r *opened) *executed {
 	settings.Added, settings.Entries = r.addedNames(ctx), &r.carrier.Entries
 	settings.Prefer = r.preferences(ctx)
 	fuzzers := r.beginFuzzers(ctx, settings, e.out)
-	e.cases = r.suite.Run(ctx, r.Cases, fuzzers.Overlapping(ctx, settings, len(r.Cases)))
+	untilFinding, release := fuzzers.UntilFinding(ctx)
+	e.cases = r.suite.Run(untilFinding, r.Cases, fuzzers.Overlapping(ctx, settings, len(r.Cases)))
+	release()
 	fuzzers.AwaitSearch(e.cases)
 
 	hide := report.Doing(e.out, func() string { return "preparing the report" })
@@ -126,6 +129,10 @@ func (r *opened) addedNames(ctx context.Context) addition.Names {
 func (r *opened) beginFuzzers(ctx context.Context, cases gate.Run, out report.Printer) fuzzphase.Phases {
 	return fuzzphase.Begin(ctx, r.episodes, fuzzphase.Options{
 		Change: r.change, Clock: r.Rules.Clock, Suite: r.suite, Cases: cases, Out: out, Apart: r.carrier.Apart,
+		Dir: cmp.Or(r.Output.Dir, evidence.DefaultDir),
+		Replay: func(file string, text []byte) string {
+			return r.dir.ReplayInput(file, text, verdict.Strict, cases.Seed)
+		},
 		Campaign:       campaign.Options{FailFlaky: r.Rules.FailFlaky, Triage: r.triageOptions()},
 		AllowAdditions: r.Rules.AllowAdditions, MeasuresCoverage: r.search.HasCounters(), Public: r.Output.IsPublic(),
 	})

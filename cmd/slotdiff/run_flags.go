@@ -42,7 +42,7 @@ or 2.`
 // shardFlags adds the flags that limit a run to a shard, or stop it early.
 func shardFlags(f *pflag.FlagSet, o *running.Options) {
 	f.StringVar(&o.Shard, "shard", "", "run shard `i/n` of the selected cases")
-	f.BoolVar(&o.FailFast, "fail-fast", false, "stop at the first case that fails")
+	f.BoolVar(&o.FailFast, "fail-fast", false, "stop at the first case or finding that fails")
 	f.DurationVar(&o.MaxTime, "max-time", 0, "stop after this time, such as 10m")
 }
 

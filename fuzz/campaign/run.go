@@ -53,8 +53,6 @@ type runner struct {
 	earlier, took time.Duration
 
 	effort effort.Meter
-	// reduction announces the first reduction.
-	reduction sync.Once
 
 	saving sync.Mutex // one episode at a time writes the state or the timeline
 
@@ -194,7 +192,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	}
 	r.progress = newProgress(opts)
 	t := opts.Triage
-	t.Dir, t.OnReduction, t.OnFinding = filepath.Join(r.dir, "findings"), r.showReduction, r.found
+	t.Dir, t.OnPreview, t.OnFinding = filepath.Join(r.dir, "findings"), r.preview, r.found
 	earlier, err := corpus.ReadInherited(filepath.Join(r.dir, "corpus")) // from before a resume
 	if err != nil {
 		return nil, errors.Join(err, r.log.Close())
@@ -274,8 +272,8 @@ func (r *runner) found(g triage.Finding, res *verdict.Result) {
 	}
 	if r.opts.Early.mayName(g.Kind, g.ReferenceFailed) {
 		r.progress.found(&g)
-		r.showFailure(g, line)
 	}
+	r.showFiled(g, line)
 	if own.Verdict != verdict.Fail {
 		return
 	}
@@ -284,6 +282,9 @@ func (r *runner) found(g triage.Finding, res *verdict.Result) {
 	}
 	if r.opts.UntilFinding {
 		r.stop()
+	}
+	if failed := r.opts.Early.Failed; failed != nil && r.policy().Exit(g.Outcome()) == outcome.ExitDifferent {
+		failed()
 	}
 }
 

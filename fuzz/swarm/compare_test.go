@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
@@ -253,6 +254,33 @@ func TestLimitOnClientsMovesWithTheSeed(t *testing.T) {
 		v := compareAll(t, evicting, nil, traceOf("CONFIG SET maxmemory-clients 300000", "GET {b}k").InVirtualTime(1))
 		if (v.causes() != "") != blamed || (v.facts[outcome.Transient] == 0) != blamed {
 			t.Errorf("%d bytes: %q, %v", size, v.causes(), v.facts)
+		}
+	}
+}
+
+func TestTheFirstChangeIsShownBeforeItsReduction(t *testing.T) {
+	t.Parallel()
+	for _, stopped := range []bool{false, true} {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		var shown, reduced []int // steps
+		tri := triage.New(triage.Options{ReferenceKind: refkind.OtherBuild, OnPreview: func(p triage.Preview) func(*triage.Finding) {
+			shown = append(shown, p.Finding.Steps)
+			if stopped {
+				stop()
+			}
+			return func(g *triage.Finding) { reduced = append(reduced, g.Steps) }
+		}})
+		e := gateOf(new(store), &store{patches: map[string]patch{"STRLEN": always(":-5")}, stream: 1}, nil)
+		c, _ := e.runBoth(ctx, traceOf("INFO", "GET {b}k", "STRLEN {b}k").InVirtualTime(1)) // a store has no errors
+		m, _ := e.compare(ctx, c.target, c.reference, new(campaign.Stats))
+		m.Done = func() {}
+		g, err := tri.Add(ctx, triage.Candidate{Mismatch: m})
+		if err != nil || g.Outcome() != outcome.Different {
+			t.Fatalf("stopped %t: %+v, %v", stopped, g, err)
+		}
+		if want := map[bool]int{false: 1, true: 3}[stopped]; !slices.Equal(shown, []int{3}) || !slices.Equal(reduced, []int{want}) {
+			t.Errorf("stopped %t: shown with %d steps and filed with %d, want 3 and %d", stopped, shown, reduced, want)
 		}
 	}
 }

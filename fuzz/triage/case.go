@@ -55,6 +55,8 @@ type caseCause struct {
 	remembered bool
 	// alwaysReduce is set if the finding is to be reduced even if the reference has it too, as for slotdiff reduce.
 	alwaysReduce bool
+	// previewed becomes [Finding].Previewed.
+	previewed bool
 	// open is the stored bug that the finding belongs to, if that was clear before any trial.
 	open *tracker.Bug
 }
@@ -219,7 +221,9 @@ func (j caseRules) isSettled(ctx context.Context, f *caseCause) bool {
 }
 
 func (j caseRules) file(ctx context.Context, p proof) *Finding {
-	g, err := j.save(ctx, caseCauseOf(p.failure))
+	f := caseCauseOf(p.failure)
+	f.previewed = j.shown != nil
+	g, err := j.save(ctx, f)
 	j.fail(err)
 	return g
 }

@@ -40,8 +40,8 @@ func (j caseRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 func (j caseRules) reduceCase(ctx context.Context, p proof) proof {
 	limit, release := until(ctx, j.reducing)
 	defer release()
-	if f := caseCauseOf(p.failure); !f.cause.Kind.OfOracle() && f.ruled == "" {
-		j.announceReduction(limit, f.cause.Cause)
+	if f := caseCauseOf(p.failure); !f.cause.Kind.OfOracle() && f.ruled == "" && j.wantsPreview(limit) {
+		j.shown = j.previewCase(*f)
 	}
 	return j.reduceFailure(ctx, limit, p)
 }

@@ -36,7 +36,7 @@ func (t *Triage) save(ctx context.Context, f *caseCause) (*Finding, error) {
 		bug.ID, bug.Status = f.open.ID, f.open.Status
 	}
 	bugFiles := t.track(&full, bug)
-	full.Steps = len(f.reduced.StepList())
+	full.Steps, full.Previewed = len(f.reduced.StepList()), f.previewed
 	g, _, err := t.publish(full, full.named(f.cause.Cause), f.result, func(g *Finding) ([]evidence.File, error) {
 		files, err := t.filesOf(g, f)
 		return slices.Concat(files, caseInput{t, f}.Files(ctx, subject.Proof{}), bugFiles), err
@@ -216,7 +216,7 @@ func (t *Triage) filesOf(g *Finding, f *caseCause) ([]evidence.File, error) {
 		return nil, err
 	}
 	g.Path = filepath.Join(g.Dir, "repro"+scenario.Ext)
-	g.Replay, g.Seal = t.replay(g, f), t.opts.Seal
+	g.Replay, g.Seal = t.replay(g.Path, f), t.opts.Seal
 	small.Path, small.Loose, small.Comments = filepath.ToSlash(g.Path), true, comments(g, f)
 	res := *f.result
 	res.Case, res.CaseText = small.Path, scenario.Format(small)
@@ -230,9 +230,9 @@ func (t *Triage) filesOf(g *Finding, f *caseCause) ([]evidence.File, error) {
 	return files, nil
 }
 
-// replay returns the command that replays a finding's case.
-func (t *Triage) replay(g *Finding, f *caseCause) string {
-	r := t.replayOf(g.Path, f.candidate.runSeed())
+// replay returns the command that replays a cause's case, which is saved at path.
+func (t *Triage) replay(path string, f *caseCause) string {
+	r := t.replayOf(path, f.candidate.runSeed())
 	if f.reduced.Header.TargetOnly && t.opts.Command == "" && t.reference != refkind.OtherBuild { // the replay needs no Redis
 		r.Oracle = string(oracle.SpecRecorded)
 	}

@@ -135,12 +135,18 @@ func (j *changeJob) fileFirst(ctx context.Context, in answers.Input, open []answ
 	left = append(left, unstable...)
 	j.changes.reductions++
 	defer PauseSearch(ctx)()
-	c, ok := j.reduceToOrigin(ctx, change{input: in, sought: all[0]})
-	if !ok && ctx.Err() == nil {
+	c := change{input: in, sought: all[0]}
+	var shown followUp
+	holds := j.holdsUnreduced(ctx, &c)
+	if holds {
+		shown = j.previewChange(&c)
+	}
+	c, ok := j.reduceToOrigin(ctx, c)
+	if ok = ok || holds; !ok && ctx.Err() == nil {
 		j.Facts.Add(outcome.Transient, 1)
 		return left[1:]
 	}
-	c.outOfTime = !ok
+	c.outOfTime, c.shown = !ok, shown
 	j.fileOrigin(&c, all[0], in.Steps(), began)
 	return j.afterFiling(in, left)
 }
@@ -151,9 +157,11 @@ func (j *changeJob) fileOrigin(c *change, effect confirmed, originalSteps int, b
 	j.changes.noteEffects(origin, append(slices.Clip(c.all), effect))
 	if o := j.known(origin); o != "" {
 		j.Facts.Add(o, 1)
+		c.shown.send(nil)
 		return false
 	}
 	j.fileChange(c, origin, originalSteps, began)
+	c.shown.send(j.copy(j.last))
 	return true
 }
 
@@ -187,7 +195,7 @@ func (j *changeJob) fileChange(c *change, origin answers.Difference, originalSte
 	if c.outOfTime { // it held under one set of seeds: too suspicious to pass, but not proven
 		g.Flaky, g.OutOfTime = true, true
 	}
-	g.Steps, g.General = c.input.Steps(), cause.Stable(origin.Symptom.String())
+	g.Steps, g.General, g.Previewed = c.input.Steps(), cause.Stable(origin.Symptom.String()), c.shown != nil
 	if c.tries > 0 {
 		g.Reduction = fmt.Sprintf("from %d steps to %d in %d tries", originalSteps, g.Steps, c.tries)
 	}
@@ -198,8 +206,7 @@ func (j *changeJob) fileChange(c *change, origin answers.Difference, originalSte
 			g.Known = j.opts.Baseline.AddChange(part.Entries(), part.Title())
 		}
 	}
-	const mostTitle = 400
-	named := cause.Cause{Kind: causekey.Divergence, Core: strings.TrimPrefix(keyOf(origin), string(causekey.Divergence)+" "), Title: safetext.Ellipsis(strings.Join(titles, "; "), mostTitle)}
+	named := causeOfChange(origin, strings.Join(titles, "; "))
 	page.Title = named.Title
 	g.Page = *page
 	// The finding is published directly. The baseline has been applied above, and a directory of bugs could not replay a change without the other build.
@@ -212,4 +219,11 @@ func (j *changeJob) fileChange(c *change, origin answers.Difference, originalSte
 	if g.Known == "" {
 		j.changes.failing++
 	}
+}
+
+// causeOfChange returns the cause of the change that the difference d names.
+func causeOfChange(d answers.Difference, title string) cause.Cause {
+	const mostTitle = 400
+	core := strings.TrimPrefix(keyOf(d), string(causekey.Divergence)+" ")
+	return cause.Cause{Kind: causekey.Divergence, Core: core, Title: safetext.Ellipsis(title, mostTitle)}
 }

@@ -23,6 +23,8 @@ type change struct {
 	leans bool
 	// outOfTime is set if the campaign has ended before the input was reduced and confirmed.
 	outOfTime bool
+	// shown is nil unless the change has been shown before its reduction.
+	shown followUp
 }
 
 // reduceToOrigin reduces an input until it shows the first effect of a change, not a later one. It first reduces for the sought difference. If the

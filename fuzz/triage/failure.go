@@ -199,7 +199,7 @@ func (j *job) findingOfProof(p *proof) Finding {
 	if j.sidesRace() {
 		g.Doubt(tally)
 	}
-	g.Steps, g.Reduction = f.Input.Steps(), p.reduction
+	g.Steps, g.Reduction, g.Previewed = f.Input.Steps(), p.reduction, j.shown != nil
 	g.OutOfTime = g.OutOfTime && tally.Ruling != judge.Inherited
 	g.ReferenceFailed = g.ReferenceFailed || !j.sidesRace() && j.format.Register.Reference.On(f.Input.Name()) != nil
 	if !f.Cause.Kind.OfOracle() || f.Control {

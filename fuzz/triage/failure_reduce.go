@@ -7,7 +7,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
-	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
@@ -66,8 +65,8 @@ func (j traceRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 func (j *job) reduceWithin(ctx, limit context.Context, budget time.Duration, p proof) proof {
 	limit, release := until(limit, j.reducing)
 	defer release()
-	if p.counts() && !j.likely {
-		j.announceReduction(limit, p.failure.Cause)
+	if j.wantsPreview(limit) {
+		j.shown = j.previewTrace(&p)
 	}
 	limit, cancel := context.WithTimeout(limit, budget)
 	defer cancel()
@@ -90,11 +89,4 @@ func (p *proof) replaces(old *proof) bool {
 		return old.trial.Ruling != judge.Confirmed || isSeparable(p.failure) && old.trial.OfOtherSide() != ""
 	}
 	return p.trial.Ruling == judge.Confirmed
-}
-
-// announceReduction calls [Options].OnReduction, unless limit has ended and leaves the reduction no time.
-func (t *Triage) announceReduction(limit context.Context, c cause.Cause) {
-	if t.opts.OnReduction != nil && limit.Err() == nil {
-		t.opts.OnReduction(c)
-	}
 }

@@ -80,6 +80,8 @@ type Finding struct {
 	Note    string `json:"note,omitempty"` // of the first hit
 	// Pipeline is the [Candidate].Pipeline of the first hit.
 	Pipeline string `json:"pipeline,omitempty"`
+	// Previewed is set only for [Options].OnFinding, if the first hit has been shown before its reduction.
+	Previewed bool `json:"-"`
 }
 
 // Ruled returns a finding with the counts of a trial. A crash or a hang that no rerun has shown still counts as confirmed once, by the run that first

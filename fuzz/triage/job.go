@@ -53,6 +53,8 @@ type job struct {
 	announced bool
 	// hasResisted is set if this campaign has failed to reduce a failure with the same signature. Another try is then not worth pausing the search.
 	hasResisted bool
+	// shown is nil unless the failure has been shown before its reduction.
+	shown followUp
 	// others waits for the jobs of the crashes that come up on the way. err is the first error of any of these jobs.
 	others *sync.WaitGroup
 	err    *atomic.Pointer[error]
@@ -108,7 +110,7 @@ func (j *job) isDue() bool {
 }
 
 // triage returns the finding of a failure, or nil if it is a hit of a known bug.
-func (j *job) triage(ctx context.Context, f *subject.Failure) *Finding {
+func (j *job) triage(ctx context.Context, f *subject.Failure) (g *Finding) {
 	if f = j.screen(ctx, f); f == nil { // the failure before it in the queue may have become a known bug
 		return nil
 	}
@@ -132,6 +134,7 @@ func (j *job) triage(ctx context.Context, f *subject.Failure) *Finding {
 		}
 	}
 	p = j.rules.reduceIfWorthIt(ctx, p)
+	defer func() { j.shown.send(j.copy(g)) }()
 	switch {
 	case j.likely && !p.reduced:
 		return nil

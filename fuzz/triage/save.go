@@ -104,10 +104,12 @@ func (t *Triage) announce(g *Finding, full Finding, res *verdict.Result) {
 	t.announcing.Lock()
 	defer t.announcing.Unlock()
 	full.ReferenceFailed = full.ReferenceFailed || t.register.Reference.Has(full.Signature)
+	kept := full
+	kept.Previewed = false
 	t.mu.Lock()
-	t.saved[g] = full
-	full.Count = g.Count
-	*g = full
+	t.saved[g] = kept
+	kept.Count, full.Count = g.Count, g.Count
+	*g = kept
 	t.groups = append(t.groups, g)
 	t.mu.Unlock()
 	if t.opts.OnFinding != nil {

@@ -148,8 +148,9 @@ type Options struct {
 	Seal                   string   // see [Finding]
 	// Command is the subcommand in replay commands. It defaults to "replay".
 	Command string
-	// OnReduction, if set, is called when the reduction of a failure begins that has reproduced and that nothing excuses so far.
-	OnReduction func(cause.Cause)
+	// OnPreview, if set, is called before the reduction of a confirmed failure. If it shows the failure, it returns a function, which then receives
+	// the finding in which the reduced failure is counted, or nil if that is a known bug or a known change.
+	OnPreview func(Preview) (reduced func(*Finding))
 	// OnFinding, if set, is called with every new finding and the result of its reduced case, one call at a time.
 	OnFinding func(g Finding, res *verdict.Result)
 }

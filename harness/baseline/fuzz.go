@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/bugs"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -60,6 +61,15 @@ func (b *Baseline) Lists() (out []*Differences) {
 func (b *Baseline) Listed(v verdict.Cause) string {
 	reason, _ := b.AcceptHit(HitOf(v, Fuzzing))
 	return reason
+}
+
+// MayAccept reports whether a cause that begins with prefix may be accepted once its trigger is known: the baseline is being updated, or lists such a
+// cause with a trigger. It marks no entry as used.
+func (b *Baseline) MayAccept(prefix string) bool {
+	hasTrigger := func(e Difference) bool {
+		return strings.HasPrefix(e.Cause, prefix) && causekey.Parse(e.Cause).After != ""
+	}
+	return b.file != "" || slices.ContainsFunc(b.Lists(), func(list *Differences) bool { return slices.ContainsFunc(list.Entries, hasTrigger) })
 }
 
 // AcceptFinding is [Baseline.Listed], but also accepts what this campaign has added.

@@ -12,14 +12,11 @@ import (
 func (r *Run) AddBug(res *verdict.Result, files map[string][]byte, input string, page *bugpage.Page) (CaseEntry, error) {
 	folder := CaseFolder(res.Case, res.Mode)
 	file := filepath.Join(r.opts.Dir, r.id, folder, input)
-	entry := Entry(res, r.Replay(file, res.Mode, res.Seed), nil)
+	entry := Entry(res, r.ReplayInput(file, files[input], res.Mode, res.Seed), nil)
 	entry.Bug = page
 	entry.BuiltIn = true // no file in cases/ has its name
-	switch {
-	case input == "":
+	if input == "" {
 		entry.ReplayCmd = CommandLine(r.opts.Args...)
-	case bugpage.IsSimulated(files[input]): // replay would refuse the run's servers
-		entry.ReplayCmd = CommandLine("replay", file)
 	}
 	return r.add(res, entry, func(*verdict.Result, *CaseEntry) []string {
 		refs := []string{}
@@ -30,4 +27,12 @@ func (r *Run) AddBug(res *verdict.Result, files map[string][]byte, input string,
 		}
 		return refs
 	})
+}
+
+// ReplayInput returns the command that replays a fuzzer's input, which has the given text and is saved as file.
+func (r *Run) ReplayInput(file string, text []byte, mode string, seed uint64) string {
+	if bugpage.IsSimulated(text) { // replay would refuse the run's servers
+		return CommandLine("replay", file)
+	}
+	return r.Replay(file, mode, seed)
 }

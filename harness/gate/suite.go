@@ -200,6 +200,9 @@ type Outcome struct {
 
 var errMaxTime = errors.New("--max-time")
 
+// ErrFailFast is the cause with which the caller of [Suite.Run] cancels its context for a failure outside the cases.
+var ErrFailFast = errors.New("--fail-fast")
+
 // Run runs the cases in each mode of the gate.
 func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Outcome) {
 	if r.MaxTime > 0 {
@@ -256,8 +259,8 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 	case entries.StillOpen(register.KindCase, register.KindTrial, register.KindCounter) == nil:
 	case context.Cause(ctx) == errMaxTime:
 		out.StoppedBy = fmt.Sprint(errMaxTime, " ", r.MaxTime)
-	case ctx.Err() == nil:
-		out.StoppedBy = "--fail-fast"
+	case ctx.Err() == nil, context.Cause(ctx) == ErrFailFast:
+		out.StoppedBy = ErrFailFast.Error()
 	}
 	return out
 }

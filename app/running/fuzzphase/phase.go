@@ -44,6 +44,10 @@ type Options struct {
 	// and the list of planned work that still needs an outcome (Entries).
 	Cases gate.Run
 	Out   report.Printer
+	// Dir holds the run directories. The input of a finding that is printed early is kept there, because the run's own directory is renamed at its
+	// end. Replay returns the command for such a file with its text.
+	Dir    string
+	Replay func(file string, text []byte) string
 	// Apart is the register of the bus fuzzer. If it is zero, the fuzzer makes one.
 	Apart register.Register
 	// Campaign has the options of triage.
@@ -72,11 +76,36 @@ type Result struct {
 }
 
 // Phases are the two searches of one run: one by fuzz swarm and one by fuzz bus.
-type Phases struct{ swarm, bus *phase }
+type Phases struct {
+	swarm, bus *phase
+	// failed and fail are those of both phases.
+	failed context.Context
+	fail   context.CancelFunc
+}
 
 // Begin is called before the cases, and starts the searches that can run in parallel with them.
 func Begin(ctx context.Context, plans Plans, o Options) Phases {
-	return Phases{begin(ctx, plans.Swarm, o), begin(ctx, plans.Bus, o)}
+	p := Phases{swarm: &phase{Plan: plans.Swarm}, bus: &phase{Plan: plans.Bus}}
+	p.failed, p.fail = context.WithCancel(context.Background())
+	for _, own := range []*phase{p.swarm, p.bus} {
+		own.Options, own.failed, own.fail = o, p.failed, p.fail
+		own.begin(ctx)
+	}
+	return p
+}
+
+// UntilFinding returns the context for the cases. With --fail-fast, it ends once a finding of either fuzzer fails the run.
+func (p Phases) UntilFinding(ctx context.Context) (_ context.Context, release context.CancelFunc) {
+	return until(ctx, p.failed)
+}
+
+func until(ctx, failed context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	release := context.AfterFunc(failed, func() { cancel(gate.ErrFailFast) })
+	return ctx, func() {
+		release()
+		cancel(nil)
+	}
 }
 
 // Overlapping returns a copy of settings with which the fuzzers that wait for the cases start once only a few cases are left. cases is the number of
@@ -133,6 +162,9 @@ type phase struct {
 	Options
 	// began is when the cases began. --max-time counts from then.
 	began time.Time
+	// failed is a context that both searches share. With --fail-fast, fail ends it at the first finding that fails the run.
+	failed context.Context
+	fail   context.CancelFunc
 	// searched is a context that ends after the last episode and the trials of its findings. It is nil until the search has started.
 	searched context.Context
 	// stop cancels the search. release lets a search that has ended write its summary.
@@ -143,9 +175,9 @@ type phase struct {
 	err           error
 }
 
-func begin(ctx context.Context, plan Plan, o Options) *phase {
-	p := &phase{Plan: plan, Options: o, began: time.Now()}
-	if p.episodes = plan.Planned(); p.episodes != nil {
+func (p *phase) begin(ctx context.Context) {
+	p.began = time.Now()
+	if p.episodes = p.Planned(); p.episodes != nil {
 		for i := range p.Share() {
 			p.Cases.Entries.Open(p.entryOf(p.numberAt(i)))
 		}
@@ -153,7 +185,6 @@ func begin(ctx context.Context, plan Plan, o Options) *phase {
 	if p.Searches() && !p.followsCases() {
 		p.start(ctx)
 	}
-	return p
 }
 
 func (p *phase) entryOf(episode uint64) register.Entry {
@@ -201,12 +232,15 @@ func (p *phase) excludesCases() bool {
 
 func (p *phase) isStopped(cases gate.Outcome) bool {
 	failed := slices.ContainsFunc(cases.Results, func(r *verdict.Result) bool { return r.Verdict == verdict.Fail })
-	return cases.NotRun != nil || p.Cases.FailFast && failed
+	return cases.NotRun != nil || p.Cases.FailFast && failed || p.failed.Err() != nil
 }
 
 // comparesNothing reports whether all cases were skipped. The fuzzers' checks alone must not turn such a run green. A run that continues a stopped
 // one (--rest-of) is exempt: it has only some of the cases, and must run its episodes even if those cases are all skipped.
 func (p *phase) comparesNothing(cases gate.Outcome) bool {
+	if p.failed.Err() != nil { // a finding has stopped the cases, so their results say nothing of the others
+		return false
+	}
 	return !p.isRest && len(cases.Results) > 0 && !slices.ContainsFunc(cases.Results, func(r *verdict.Result) bool { return r.Verdict != verdict.Skip })
 }
 
@@ -215,7 +249,7 @@ func (p *phase) goesOnAfter(cases gate.Outcome) bool {
 }
 
 func (p *phase) start(ctx context.Context) {
-	ctx, p.stop = context.WithCancel(ctx)
+	ctx, p.stop = until(ctx, p.failed)
 	searched, endSearch := context.WithCancel(context.Background())
 	released, release := context.WithCancel(context.Background())
 	p.searched, p.release = searched, release
@@ -229,7 +263,7 @@ func (p *phase) start(ctx context.Context) {
 }
 
 func (p *phase) startBesideLastCases(ctx context.Context) {
-	if p.searched == nil && p.Searches() && !p.excludesCases() {
+	if p.searched == nil && p.Searches() && !p.excludesCases() && p.failed.Err() == nil {
 		p.start(ctx)
 	}
 }
@@ -250,6 +284,9 @@ func (p *phase) finish(ctx context.Context, cases gate.Outcome) error {
 	}
 	if !p.goesOnAfter(cases) { // the cases say why the run has ended
 		p.err = nil
+	}
+	if p.failed.Err() != nil && ctx.Err() == nil && p.episodes.Shortfall() != "" {
+		p.result.StoppedBy = gate.ErrFailFast.Error()
 	}
 	if p.comparesNothing(cases) {
 		p.forgoEpisodes(outcome.Skipped)

@@ -51,7 +51,10 @@ type reviewer interface{ review([]*triage.Finding) }
 func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
 	began, opts, limited := time.Now(), p.Campaign, ctx
 	opts.Seed, opts.Execs, opts.Duration, opts.Patient, opts.Out = 0, p.Share(), p.Duration, true, io.Discard
-	opts.KeepSearching, opts.Early = !p.followsCases(), campaign.Early{Printer: p.Out, Public: p.Public, Temporary: true}
+	opts.KeepSearching, opts.Early = !p.followsCases(), campaign.Early{Printer: p.Out, Public: p.Public, Dir: p.Dir, Replay: p.Replay}
+	if p.Cases.FailFast {
+		opts.Early.Failed = p.fail
+	}
 	if p.Cases.MaxTime > 0 {
 		end := p.began.Add(p.Cases.MaxTime)
 		left := time.Until(end) - overhead
