@@ -86,8 +86,12 @@ func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) 
 func (d *Driver) startTrial(ctx context.Context) (*node, error) {
 	spec := oracle.NodeSpec{Name: "probe"}
 	n, first := d.start(ctx, spec)
-	if exit, ok := errors.AsType[*oracle.ExitError](first); !ok || !exit.Crashed || d.opt.Failed == nil {
+	exit, ok := errors.AsType[*oracle.ExitError](first)
+	if !ok || !exit.Crashed || d.opt.Failed == nil {
 		return n, first
+	}
+	if d.opt.Suspect != nil {
+		defer d.opt.Suspect(exit)()
 	}
 	n, err := d.start(ctx, spec)
 	if _, exited := errors.AsType[*oracle.ExitError](err); !exited {

@@ -142,9 +142,17 @@ func TryStart(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) error 
 	return err
 }
 
+// firstStart names the servers that a driver starts while it is opened.
+const firstStart = "its first start"
+
+// SuspectStart is [Build.SuspectIn] for the crash of a server that a driver starts while it is opened.
+func (b *Build) SuspectStart(ctx context.Context, exit *oracle.ExitError) (cleared func()) {
+	return b.SuspectIn(Probing(ctx, firstStart, onlyStart), failure.Exit(exit), exit.Error())
+}
+
 // AddFailedStart records the crash or the hang of the server that a driver starts while it is opened, if err is one.
 func (b *Build) AddFailedStart(ctx context.Context, err error) {
-	ctx = Probing(ctx, "its first start", onlyStart)
+	ctx = Probing(ctx, firstStart, onlyStart)
 	if exit, exited := errors.AsType[*oracle.ExitError](err); exited && exit.Crashed {
 		b.Add(ctx, failure.Exit(exit), exit.Error())
 	} else if errors.Is(err, oracle.ErrSilent) && ctx.Err() == nil {
