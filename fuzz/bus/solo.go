@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
+	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/peer/guard"
 	"github.com/slotdiff/slotdiff/internal/clock"
@@ -358,8 +359,11 @@ func (ln *solo) alive(ctx context.Context, out *outcome) bool {
 	case ctx.Err() != nil && (exit == nil || exit.Cause == ""): // the end of ctx kills the server, which leaves no report
 	case client.Ended(s.node) != nil:
 		out.Violation = record.Exited(s.node.Err())
-	default:
+	case ln.quickHangCheck:
 		out.Violation = hang
+	default: // no driver sees a hang, and the engine reports it only after shrinking it
+		out.Violation = hang
+		register.BuildOf(s.driver).Add(s.background(), hang.Signature(), s.node.Log())
 	}
 	return false
 }

@@ -231,7 +231,7 @@ func (e *Engine) run(ctx context.Context, build runner, t *trace.Trace, o drive.
 // inputOf describes a trace for the register.
 func (e *Engine) inputOf(t *trace.Trace) register.Input {
 	return register.Input{
-		Name: nameOf(t), File: func() (string, []byte) { return TraceFile, t.Text() },
+		Name: nameOf(t), HangNeedsRerun: true, File: func() (string, []byte) { return TraceFile, t.Text() },
 		Claimed: func() bool { return e.running.Load() > 0 || e.pending.Load() > 0 },
 		Repeat: func(ctx context.Context, d oracle.Driver) {
 			build := e.reference

@@ -70,7 +70,7 @@ func (s *RowStore) store(row register.Row) {
 	case s.bugs.IsUnfixed(sig): // each replay of that bug would be stored
 		return
 	case sig.Crashed(), sig.Leaks():
-	case row.Input.Probe && sig == failure.Hang: // the register has given the server more time before it recorded that
+	case sig == failure.Hang && !row.Input.HangNeedsRerun:
 	case row.Input.Probe && !sig.Refuses(): // no engine reports it, and the machine may be to blame
 		class = judge.Broken
 	default: // it may be the machine's or the input's, which only its engine can tell

@@ -82,7 +82,7 @@ func (c *copying) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node,
 	return c.Driver.Start(ctx, spec)
 }
 
-// unreporting is an engine whose server crashes, or hangs in a probe, and which is killed before it has reported that.
+// unreporting is an engine whose server crashes, or hangs, and which is killed before it has reported that.
 type unreporting struct {
 	finding
 	target oracle.Driver
@@ -92,7 +92,7 @@ type unreporting struct {
 
 func (u unreporting) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
 	if u.hangs {
-		register.BuildOf(u.target).Add(register.Probing(ctx, "a probe", nil), failure.Hang, "its log")
+		register.BuildOf(u.target).Add(ctx, failure.Hang, "its log")
 	} else {
 		register.BuildOf(u.target).Add(ctx, failure.Crash("signal 11 in getCommand"), "its log")
 	}
@@ -112,7 +112,7 @@ func TestFailureOfAKilledNightFailsTheNext(t *testing.T) {
 			target := triage.Watch(dyingOf())
 			nightOn(t, dir, unreporting{target: target, kill: kill}, refkind.Trusted, dyingOf(), target)
 		},
-		"a hang in a probe": func(dir string, kill func()) {
+		"a hang before the engine reports it": func(dir string, kill func()) {
 			target := triage.Watch(dyingOf())
 			nightOn(t, dir, unreporting{target: target, hangs: true, kill: kill}, refkind.Trusted, dyingOf(), target)
 		},

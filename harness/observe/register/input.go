@@ -18,6 +18,8 @@ type Input struct {
 	Name string
 	// Probe is set if the harness has generated the input to find out what a server can do.
 	Probe bool
+	// HangNeedsRerun is set if a busy machine is enough to make a server hang on this input.
+	HangNeedsRerun bool
 	// Repeat runs the input on new servers of one build. It may be nil.
 	Repeat func(context.Context, oracle.Driver)
 	// File returns the name and the text of a file that replays it. It may be nil.
