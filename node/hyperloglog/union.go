@@ -43,7 +43,7 @@ func (u *Union) Merge(h HLL) (ok bool) {
 	return true
 }
 
-// raiseGroups raises the registers of one dense HLL to those of another. It runs backward, so that it never reads a word that overlaps
+// raiseGroups raises each register of to, if from has a higher rank there. It runs backward, so that it never reads a word that overlaps
 // what it has just written, which would stall the processor.
 func raiseGroups(to, from *[denseSize]byte) {
 	for g := groups - 1; g >= 0; g-- {
@@ -53,7 +53,7 @@ func raiseGroups(to, from *[denseSize]byte) {
 	}
 }
 
-// raiseToRuns raises the registers of a dense HLL to those of a sparse one. It returns false if that is corrupt.
+// raiseToRuns raises each register of a dense HLL, if a sparse HLL has a higher rank there. It returns false if the sparse HLL is corrupt.
 func (h HLL) raiseToRuns(of HLL) (ok bool) {
 	return of.runs(func(from, length int, rank byte) {
 		for i := from; rank > 0 && i < from+length; i++ {

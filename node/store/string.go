@@ -41,7 +41,14 @@ func (db *DB) SetString(key, val []byte, expire int64) {
 
 // reusable reports whether a value, which may be nil, is a string whose memory can be overwritten with size bytes and is not much too large.
 func (db *DB) reusable(o *Object, size int) bool {
-	return o != nil && o.Kind == String && len(db.snapshots) == 0 && size <= cap(o.Str) && cap(o.Str) <= 2*size+room
+	if o == nil || o.Kind != String {
+		return false
+	}
+	if len(db.snapshots) > 0 { // a snapshot may still read the old value
+		return false
+	}
+	fits, wastesLittle := size <= cap(o.Str), cap(o.Str) <= 2*size+room
+	return fits && wastesLittle
 }
 
 // Recycle returns size bytes of any content, for a string that the caller is about to put under a key. They may be the memory of the key's

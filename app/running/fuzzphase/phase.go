@@ -78,7 +78,7 @@ type Result struct {
 // Phases are the two searches of one run: one by fuzz swarm and one by fuzz bus.
 type Phases struct {
 	swarm, bus *phase
-	// failed and fail are those of both phases.
+	// failed is the context that both phases share. With --fail-fast, fail ends it at the first finding that fails the run.
 	failed context.Context
 	fail   context.CancelFunc
 }

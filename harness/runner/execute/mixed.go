@@ -35,7 +35,7 @@ func (s *side) replace(ctx context.Context, n *node) error {
 		}
 		fault := n.broken("%s does not start from the nodes.conf that %s wrote: %v\n%s", next.Identity().Short(),
 			n.driver.Identity().Short(), err, conf)
-		fault.Timing = !hasEnded(err)
+		fault.Timing = mayBeLate(err)
 		return fault
 	}
 	s.install(n, live, next)

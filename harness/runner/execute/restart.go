@@ -166,8 +166,7 @@ type Restarted struct {
 // StartAgain starts a server from a saved nodes.conf, reads its id, and stops it. An error is a fault of the machine, not of the server.
 func StartAgain(ctx context.Context, start func() (oracle.Node, error), readID func(*client.Conn) (string, error)) (r Restarted, _ error) {
 	live, err := start()
-	mayBeLate := err != nil && !hasEnded(err) && !errors.Is(err, oracle.ErrSilent)
-	if mayBeLate && ctx.Err() == nil {
+	if err != nil && mayBeLate(err) && ctx.Err() == nil {
 		live, err = start() // the machine may have been busy; a second timeout counts as a hang
 	}
 	if se, ok := errors.AsType[*oracle.StartError](err); ok && !se.OfServer() {
@@ -185,6 +184,9 @@ func StartAgain(ctx context.Context, start func() (oracle.Node, error), readID f
 	r.Silent = err
 	return r, nil
 }
+
+// mayBeLate reports whether a busy machine can explain why a start has failed: the server has neither ended nor hung.
+func mayBeLate(err error) bool { return !hasEnded(err) && !errors.Is(err, oracle.ErrSilent) }
 
 func hasEnded(err error) bool {
 	_, ended := errors.AsType[*oracle.ExitError](err)

@@ -25,7 +25,7 @@ const (
 // since the last save.
 //
 // The figure normally includes garbage, up to maxmemory. But tests read it from a nearly empty node and set maxmemory slightly above it. For
-// that limit to behave as in Redis, such a node adds up its keys and clients, and what the last collection found beside them.
+// that limit to behave as in Redis, such a node adds up its keys and clients, and whatever else the last collection found.
 func (h *Heap) Report(changes int64) (used int64, counted bool) {
 	used = int64(UsedMemory())
 	switch {
