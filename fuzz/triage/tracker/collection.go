@@ -9,13 +9,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/avoid"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/internal/fileutil"
-	"github.com/slotdiff/slotdiff/internal/safetext"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // Collection has the bugs that a campaign knows. It is safe for concurrent use. The zero value is empty, and stores nothing.
@@ -191,23 +188,6 @@ func (c *Collection) IsStored() bool { return c != nil && c.dir != "" }
 
 // Folder returns the directory of the bug with the given id.
 func (c *Collection) Folder(id string) string { return filepath.Join(c.dir, id) }
-
-const buildWord = ", build "
-
-// Sighting describes a build on a day, as a record has it: with its commit, which may be empty, the id that the server reports, and the
-// digest of its program.
-func Sighting(id oracle.Identity, commit string, now time.Time) string {
-	const digits = 8
-	text := now.UTC().Format(time.DateOnly) + ", " + id.Short()
-	if commit != "" {
-		text += ", commit " + commit
-	}
-	digest := safetext.Prefix(strings.TrimPrefix(id.Digest, "sha256:"), digits)
-	if build := strings.Trim(id.BuildID+"/"+digest, "/"); build != "" {
-		text += buildWord + build
-	}
-	return text
-}
 
 // Tests records the build under test, in the format of [Sighting].
 func (c *Collection) Tests(build string) {

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
@@ -79,7 +78,7 @@ func (c *Collection) note(e *entry, r Result) {
 			b.Page, b.Script, b.Timeline = r.Shown.Page, r.Shown.Script, r.Shown.Timeline
 			b.Cause = cmp.Or(b.Cause, r.Shown.Cause)
 			b.identifyBy(r.Shown.Signature)
-			b.lowerRate(r)
+			b.lowerRate(r, c.build)
 			if r.Shown.Inherited == Yes && !b.isRace() { // it has shipped since, or was found without a reference
 				b.Inherited = Yes
 			}
@@ -89,16 +88,18 @@ func (c *Collection) note(e *entry, r Result) {
 	case e.main().Status == Fixed:
 		e.present = r.Present
 	case !e.isRaceOf(c.build):
-		e.present = r.Present
+		if !isSameProgram(e.Last, c.build) { // a bug that fails in every run on a busy machine may never fail on an idle one
+			e.present = r.Present
+		}
 		c.update(e, func(b *Bug) { b.Passes = min(b.Passes+r.Runs, b.passesNeeded()) })
 	}
 }
 
 // lowerRate adds a replay to the rate if the bug took clearly longer to reproduce than the recorded rate predicts. Otherwise the record stays as it
 // is.
-func (b *Bug) lowerRate(r Result) {
+func (b *Bug) lowerRate(r Result, build string) {
 	misses := r.Runs - r.Hits
-	if b.Passes < b.passesNeeded() { // the passes of a fixed build say nothing about the bug
+	if !b.mayHavePassedOnFix(build) {
 		misses += b.Passes
 	}
 	if misses > 0 && (!b.isRace() || float64(misses)*b.rate() > rateMargin) {
@@ -106,15 +107,15 @@ func (b *Bug) lowerRate(r Result) {
 	}
 }
 
+// mayHavePassedOnFix reports whether the passes of a bug that now shows on a build may be those of a fixed build, which say nothing about its rate.
+func (b *Bug) mayHavePassedOnFix(build string) bool {
+	passedOnThisBuild := isSameProgram(b.Last, build) && b.FixedIn == "" || isSameProgram(b.FixedIn, build)
+	return b.Passes >= b.passesNeeded() && !passedOnThisBuild
+}
+
 // isRaceOf reports whether b is a race that was last seen on this same build, which therefore cannot contain a fix.
 func (b *Bug) isRaceOf(build string) bool {
 	return b.isRace() && isSameBuild(b.Last, build)
-}
-
-// isSameBuild compares two texts of [Sighting]. It is false for a server whose builds cannot be told apart.
-func isSameBuild(a, b string) bool {
-	_, id, _ := strings.Cut(a, buildWord)
-	return id != "" && strings.HasSuffix(b, buildWord+id)
 }
 
 // closeIfFixed marks a bug as fixed once all its reproducers have passed often enough, and those of its row too.
