@@ -111,7 +111,7 @@ func (r *opened) caseSettings(out report.Printer, finished func(*verdict.Result)
 		Counting: func(cases int) { counters.Store(int64(cases)) },
 	}
 	if r.suite.ReferenceKind() == refkind.OtherBuild {
-		settings.Extend = vocabulary.ExtendForTwoBuilds
+		settings.Extend, settings.Prepare = vocabulary.ExtendForTwoBuilds, vocabulary.Prepare
 	}
 	return settings, report.Doing(out, func() string { return countersStatus(counters.Load()) })
 }

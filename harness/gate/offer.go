@@ -25,12 +25,13 @@ func (s *Suite) Accepting(ctx context.Context, cases []*scenario.Case, r Run, ou
 	if s.ReferenceKind() != refkind.OtherBuild || len(differs) == 0 || out.NotRun != nil || r.FailFast || r.MaxTime > 0 && r.MaxTime <= took {
 		return nil
 	}
-	again := Run{Seed: r.Seed, Parallel: r.Parallel, MaxTime: max(0, r.MaxTime-took), Added: r.Added, Extend: r.Extend, Skip: func(c *scenario.Case) string {
+	again := Run{Seed: r.Seed, Parallel: r.Parallel, MaxTime: max(0, r.MaxTime-took), Added: r.Added, Extend: r.Extend, Prepare: r.Prepare}
+	again.Skip = func(c *scenario.Case) string {
 		if differs[c.Name()] {
 			return ""
 		}
 		return "it has nothing to accept"
-	}}
+	}
 	if s.Baseline.Offer(func() { out = s.Run(ctx, cases, again) }); out.NotRun != nil {
 		return nil
 	}

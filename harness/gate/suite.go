@@ -168,6 +168,9 @@ type Run struct {
 	Added addition.Names
 	// Extend returns the cases with further steps that come from the live servers' own tables, such as a row for a new command. It may be nil.
 	Extend func(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case
+	// Prepare returns the case to run in place of c. It is called only when c begins, so that a slow preparation delays no other case. It is nil
+	// unless the reference is another build.
+	Prepare func(ctx context.Context, reference, target oracle.Driver, c *scenario.Case) *scenario.Case
 
 	// Entries, which may be nil, tracks the work that has no outcome yet. It gets an open entry for each case and mode, which the case's result
 	// closes.
@@ -300,6 +303,9 @@ func (s *Suite) config(r Run) runner.Config {
 			}
 			return why
 		},
+	}
+	if r.Prepare != nil {
+		cfg.Prepare = func(ctx context.Context, c *scenario.Case) *scenario.Case { return r.Prepare(ctx, s.Oracle, s.Target, c) }
 	}
 	if s.Any != nil {
 		cfg.Any = s.Any.WithRedis

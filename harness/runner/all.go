@@ -33,7 +33,7 @@ func RunAll(ctx context.Context, cases []*scenario.Case, options Config, paralle
 	}
 	results := suite.Run(ctx, cases, suite.Config{
 		Play: runCase, Equip: cfg.equip, ReferenceKind: cfg.referenceKind(), Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again,
-		Prefer: cfg.Prefer, FailFast: cfg.FailFast, Events: suite.Events(ev),
+		Prefer: cfg.Prefer, Prepare: cfg.Prepare, FailFast: cfg.FailFast, Events: suite.Events(ev),
 	})
 	if counters != nil {
 		counters.conclude(results)

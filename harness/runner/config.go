@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"context"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
@@ -91,6 +92,8 @@ type Config struct {
 	Again *suite.Retry
 	// Prefer selects the cases that RunAll begins first, the strongest preference first.
 	Prefer []suite.Preference
+	// Prepare, if set, returns the case that RunAll runs in place of c. It is called when c begins.
+	Prepare func(ctx context.Context, c *scenario.Case) *scenario.Case
 	// FailFast stops RunAll at the first failure that reproduces, or at the first failure if there are no retries.
 	FailFast bool
 	// Probed is what the probe has found out about the target. If it is nil, the target is assumed to have every feature, and a failed set-up step

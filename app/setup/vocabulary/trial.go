@@ -12,6 +12,19 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
+// Prepare returns the case that two builds run in place of c. A sheet that RESTOREs damaged payloads loses those that the reference does not survive,
+// which takes up to some seconds to find out. Any other case stays as it is.
+func Prepare(ctx context.Context, reference, target oracle.Driver, c *scenario.Case) *scenario.Case {
+	if !startsBoth([2]oracle.Driver{reference, target}) || !matrix.HasUnsafe(c) {
+		return c
+	}
+	safe, err := withoutFatal(ctx, reference, c)
+	if err != nil || ctx.Err() != nil { // all calls are then sent, and the judge rules on each crash
+		return c
+	}
+	return safe
+}
+
 // withoutFatal returns a copy of a sheet that does not send the calls which crash or hang the reference. It finds them by trying the unsafe calls
 // on the reference first ([matrix.HoldFatal]). The target has no say in what is left out.
 func withoutFatal(ctx context.Context, reference oracle.Driver, sheet *scenario.Case) (*scenario.Case, error) {

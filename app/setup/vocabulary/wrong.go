@@ -3,13 +3,11 @@ package vocabulary
 import (
 	"context"
 	_ "embed" // the sheets
-	"runtime"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/step/matrix"
-	"github.com/slotdiff/slotdiff/internal/parallel"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -93,29 +91,18 @@ func countRows(both [2]tables) (plain, others []*matrix.Row) {
 	return plain, others
 }
 
-// ExtendForTwoBuilds is [Extend], and also prepares the malformed inputs. The recorded sheets gain rows with wrong counts, such as numkeys, because
-// a node reads the count of keys to route a call, whatever the state of the slot and the connection. The sheets that RESTORE damaged payloads leave
-// out the payloads that the reference does not survive.
+// ExtendForTwoBuilds is [Extend], and also gives the recorded sheets rows with wrong counts, such as numkeys. A node reads the count of keys to route
+// a call, whatever the state of the slot and the connection.
 func ExtendForTwoBuilds(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case {
 	cases = Extend(ctx, reference, target, cases)
-	if !startsBoth([2]oracle.Driver{reference, target}) {
+	if !startsBoth([2]oracle.Driver{reference, target}) || !slices.ContainsFunc(cases, endsInRow) {
 		return cases
 	}
-	var counts []*matrix.Row
-	if slices.ContainsFunc(cases, endsInRow) {
-		counts, _ = countRows([2]tables{ask(ctx, reference, withCatalog), ask(ctx, target, withCatalog)})
-	}
-	prepared := slices.Clone(cases) // a case stays as it is if ctx ends before its calls are tried
-	parallel.Repeat(ctx, len(cases), runtime.GOMAXPROCS(0), func(i int) bool {
-		switch c := cases[i]; {
-		case matrix.HasUnsafe(c):
-			if safe, err := withoutFatal(ctx, reference, c); err == nil { // after an error all calls are sent, and the judge rules on each crash
-				prepared[i] = safe
-			}
-		case endsInRow(c):
-			prepared[i] = matrix.Extend(c, counts)
+	counts, _ := countRows([2]tables{ask(ctx, reference, withCatalog), ask(ctx, target, withCatalog)})
+	for i, c := range cases { // Extend has made this slice
+		if endsInRow(c) && !matrix.HasUnsafe(c) {
+			cases[i] = matrix.Extend(c, counts)
 		}
-		return true
-	})
-	return prepared
+	}
+	return cases
 }

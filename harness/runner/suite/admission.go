@@ -33,10 +33,15 @@ func (a *Admission) Starts() Gate { return a.pressure.starts }
 // Enter waits until a case may begin, or for the end of ctx. The caller calls leave in either case. A case that cannot fit into the limit
 // on open files stops the run that ctx belongs to.
 func (a *Admission) Enter(ctx context.Context, c *scenario.Case) (leave func()) {
+	a.pressure.begin(ctx)
+	return a.takeRoom(ctx, c)
+}
+
+// takeRoom is the rest of [Admission.Enter], for a case that the pressure has let begin.
+func (a *Admission) takeRoom(ctx context.Context, c *scenario.Case) (leave func()) {
 	if short := fileShortage(c); short != nil {
 		resources.Stop(ctx, short)
 	}
-	a.pressure.begin(ctx)
 	give := a.room.take(ctx, c)
 	return func() {
 		give()

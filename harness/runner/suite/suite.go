@@ -58,6 +58,8 @@ type Config struct {
 	Parallel int
 	// Prefer selects the cases that begin first, the strongest preference first. It changes no result.
 	Prefer []Preference
+	// Prepare, if set, is called when a case begins. Its result takes the place of the case, also in retries and events.
+	Prepare func(ctx context.Context, c *scenario.Case) *scenario.Case
 	// Again says how cases that did not pass are retried. Nil disables retries.
 	Again *Retry
 	// FailFast stops the suite at the first failure that its retry confirms, or without retries at the first failure.
@@ -100,7 +102,7 @@ func (s *suite) notify(event func(*scenario.Case, *verdict.Result), i int) {
 // diverged.
 func Run(ctx context.Context, cases []*scenario.Case, cfg Config) []*verdict.Result {
 	begun := time.Now()
-	s := &suite{Config: cfg, cases: cases, results: make([]*verdict.Result, len(cases)), admission: NewAdmission(cfg.Drivers)}
+	s := &suite{Config: cfg, cases: slices.Clone(cases), results: make([]*verdict.Result, len(cases)), admission: NewAdmission(cfg.Drivers)}
 	s.early.turn, s.early.confirmed = make(Gate, 1), map[string]bool{}
 	for todo := schedule(cases, cfg.Parallel, cfg.Prefer); len(todo) > 0; {
 		s.retryAll(ctx, time.Since(begun), s.runOnce(ctx, todo))
@@ -128,10 +130,14 @@ func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 		if slots.Enter(ctx) != nil || ctx.Err() != nil {
 			break
 		}
+		s.admission.pressure.begin(ctx) // goroutines would reach it in any order
 		wg.Go(func() {
 			defer slots.Leave()
 			defer ownbug.Recover()
-			leave := s.admission.Enter(ctx, s.cases[i])
+			leave := s.admission.takeRoom(ctx, s.cases[i])
+			if s.Prepare != nil {
+				s.cases[i] = s.Prepare(ctx, s.cases[i])
+			}
 			s.notifyStart(i)
 			res := s.Play(ctx, s.cases[i], s.admission.Starts(), false)
 			if ctx.Err() != nil && cutShort(res) || resources.Short(ctx) != nil {
