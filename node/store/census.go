@@ -95,5 +95,5 @@ func (db *DB) Expiry(now int64) (meanTTL int64, overdue int) {
 
 // IndexBytes returns the memory of the hash tables that find keys, and of the entries in the index of expiry times.
 func (db *DB) IndexBytes() (keys, expires int64) {
-	return int64(db.Places()) * int64(unsafe.Sizeof(bucket{})), int64(db.Expires()) * int64(unsafe.Sizeof(&Object{}))
+	return int64(db.Places()) * bucketBytes, int64(db.Expires()) * int64(unsafe.Sizeof(&Object{}))
 }

@@ -145,7 +145,7 @@ func TestAnyReachesEveryKey(t *testing.T) {
 	}
 	buckets := 0
 	for s := range db.used.All() {
-		buckets += len(db.slots[s].buckets)
+		buckets += db.slots[s].buckets.len()
 	}
 	if db.Places() != buckets {
 		t.Errorf("Places is %d, but there are %d buckets", db.Places(), buckets)

@@ -10,9 +10,9 @@ import (
 func TestIndex(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	x, want := &index{}, map[string]*Object{}
-	hash := func(key string) uint64 {
+	hash := func(key string) uint32 {
 		n, _ := strconv.Atoi(key)
-		return uint64(n%7) * 13
+		return uint32(n%7) * 13
 	}
 	for range 20_000 {
 		key := strconv.Itoa(r.IntN(100))
@@ -39,6 +39,45 @@ func TestIndex(t *testing.T) {
 	}
 	if len(want) > 0 {
 		t.Errorf("not given out: %v", want)
+	}
+}
+
+// A table of several blocks grows in place and shrinks again, also if runs of objects cross the ends of blocks and of the table.
+func TestLargeIndex(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 4))
+	x := &index{}
+	var stored []bucket
+	check := func() {
+		t.Helper()
+		for _, p := range stored {
+			if x.get(p.hash, []byte(p.o.key)) != p.o {
+				t.Fatalf("key %s is lost among %d buckets", p.o.key, x.buckets.len())
+			}
+		}
+		n := 0
+		for range x.ascend(0) {
+			n++
+		}
+		if n != len(stored) {
+			t.Fatalf("a scan of %d buckets finds %d objects, want %d", x.buckets.len(), n, len(stored))
+		}
+	}
+	for i := range 8 * blockBuckets {
+		p, before := bucket{r.Uint32(), &Object{key: strconv.Itoa(i)}}, x.buckets.len()
+		if i%32 == 0 {
+			p.hash |= blockBuckets - 8
+		}
+		x.put(p.hash, p.o)
+		if stored = append(stored, p); x.buckets.len() != before {
+			check()
+		}
+	}
+	for len(stored) > 0 {
+		before := x.buckets.len()
+		x.remove(stored[0].hash, stored[0].o.key)
+		if stored = stored[1:]; x.buckets.len() != before {
+			check()
+		}
 	}
 }
 

@@ -1,10 +1,6 @@
 package store
 
-import (
-	"hash/maphash"
-
-	"github.com/slotdiff/slotdiff/slot"
-)
+import "github.com/slotdiff/slotdiff/slot"
 
 // MaxPrefetch is the most keys that one prefetch handles.
 const MaxPrefetch = 16
@@ -14,17 +10,17 @@ const MaxPrefetch = 16
 func (db *DB) Prefetch(keys [][]byte) {
 	var at [MaxPrefetch]struct {
 		x    *index
-		hash uint64
+		hash uint32
 		o    *Object
 	}
 	list := at[:min(len(keys), MaxPrefetch)]
 	for i := range list {
-		list[i].x, list[i].hash = db.slots[slot.Of(keys[i])], maphash.Bytes(db.seed, keys[i])
+		list[i].x, list[i].hash = db.slots[slot.Of(keys[i])], db.hash(keys[i])
 	}
 	for i := range list {
 		if l := &list[i]; l.x.len() > 0 {
-			p := &l.x.buckets[l.hash&uint64(len(l.x.buckets)-1)]
-			l.o = p.o // nearly always the key's own object
+			b := &l.x.buckets
+			l.o = b.at(b.home(l.hash)).o // nearly always the key's own object
 		}
 	}
 	n := 0

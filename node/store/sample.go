@@ -18,9 +18,9 @@ func (db *DB) Sample(n int, volatile bool, random func(n int) int, f func(o *Obj
 		if s < 0 {
 			s = db.used.Next(0)
 		}
-		places := db.slots[s].buckets
-		for i, first := 0, random(len(places)); i < len(places) && n > 0; i++ {
-			if o := places[(first+i)%len(places)].o; o != nil {
+		b := &db.slots[s].buckets
+		for i, first := 0, random(b.len()); i < b.len() && n > 0; i++ {
+			if o := b.at(uint(first+i) & b.mask).o; o != nil {
 				f(o)
 				n--
 			}
@@ -54,7 +54,7 @@ func (db *DB) Any(r func(n int) int) *Object {
 		i -= db.slots[s].size
 	}
 	if x := db.slots[s]; x.size > SmallSlot {
-		return x.next(r(len(x.buckets)))
+		return x.next(uint(r(x.buckets.len())))
 	}
 	return db.inSlot(uint16(s))[i]
 }

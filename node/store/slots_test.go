@@ -53,7 +53,7 @@ func TestAwait(t *testing.T) {
 		first := 0
 		for i := range n {
 			db.Put(fmt.Appendf(nil, "{a}%d", i), &Object{Kind: String}, 0)
-			if size := len(db.slots[slot.Of([]byte("{a}"))].buckets); i == 0 {
+			if size := db.slots[slot.Of([]byte("{a}"))].buckets.len(); i == 0 {
 				first = size
 			} else if size != first {
 				t.Fatalf("%d keys: the table grows from %d to %d", n, first, size)

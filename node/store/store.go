@@ -75,9 +75,12 @@ func (db *DB) Len() int { return db.size }
 // Expires returns the number of keys with an expiry.
 func (db *DB) Expires() int { return db.expires.Len() }
 
+// hash returns the hash by which an index finds a key.
+func (db *DB) hash(key []byte) uint32 { return uint32(maphash.Bytes(db.seed, key)) }
+
 // find returns the object of a key, expired or not.
 func (db *DB) find(key []byte) *Object {
-	db.census.last = db.slots[slot.Of(key)].get(maphash.Bytes(db.seed, key), key)
+	db.census.last = db.slots[slot.Of(key)].get(db.hash(key), key)
 	return db.census.last
 }
 
@@ -121,7 +124,7 @@ func (db *DB) Held(key string) *Object {
 // Put stores o under key and replaces what is there. The expiry is expire, 0 for
 // none. The DB owns o from now on.
 func (db *DB) Put(key []byte, o *Object, expire int64) {
-	s, hash := slot.Of(key), maphash.Bytes(db.seed, key)
+	s, hash := slot.Of(key), db.hash(key)
 	x := db.slots[s]
 	if x == nil {
 		x = &index{}
@@ -129,7 +132,7 @@ func (db *DB) Put(key []byte, o *Object, expire int64) {
 			x.reserve(db.sizeHint.keys)
 		}
 		db.slots[s] = x
-		db.census.buckets += len(x.buckets)
+		db.census.buckets += x.buckets.len()
 		db.used.Add(s)
 	}
 	if o.key != string(key) {
@@ -158,9 +161,9 @@ func (db *DB) Put(key []byte, o *Object, expire int64) {
 		db.count(s, 1)
 	}
 	o.expire, o.age = expire, db.age
-	db.census.buckets -= len(x.buckets)
+	db.census.buckets -= x.buckets.len()
 	x.put(hash, o)
-	db.census.buckets += len(x.buckets)
+	db.census.buckets += x.buckets.len()
 	db.census.add(o)
 	if expire != 0 {
 		db.expires.Set(o)
@@ -213,9 +216,9 @@ func (db *DB) remove(o *Object) {
 		db.keep(s, o.key, o)
 	}
 	x := db.slots[s]
-	db.census.buckets -= len(x.buckets)
-	x.remove(maphash.String(db.seed, o.key), o.key)
-	db.census.buckets += len(x.buckets)
+	db.census.buckets -= x.buckets.len()
+	x.remove(uint32(maphash.String(db.seed, o.key)), o.key)
+	db.census.buckets += x.buckets.len()
 	if x.size == 0 {
 		db.dropIndex(s)
 	}
@@ -225,7 +228,7 @@ func (db *DB) remove(o *Object) {
 
 // dropIndex marks a slot as empty.
 func (db *DB) dropIndex(s uint16) {
-	db.census.buckets -= len(db.slots[s].buckets)
+	db.census.buckets -= db.slots[s].buckets.len()
 	db.slots[s] = nil
 	db.used.Remove(s)
 }
