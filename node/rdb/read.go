@@ -139,10 +139,10 @@ func (in *input) collection(kind store.Kind, elements [][]byte) *store.Object {
 }
 
 func (in *input) score(z *store.ZSet, member []byte, score float64) {
-	if _, twice := z.Score(string(member)); twice || math.IsNaN(score) {
+	if _, twice := z.Score(member); twice || math.IsNaN(score) {
 		in.fail("a sorted set with a duplicate member or a score that is not a number")
 	}
-	z.Set(string(member), score)
+	z.Set(member, score)
 }
 
 func (in *input) sortedSet(kind byte) *store.Object {

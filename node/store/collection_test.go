@@ -95,12 +95,12 @@ func TestSortedSetEdits(t *testing.T) {
 		for step := range 3000 {
 			member, score := name(), scores[r.IntN(len(scores))]
 			old, had := model[member]
-			if got, ok := z.Score(member); ok != had || got != old {
+			if got, ok := z.Score([]byte(member)); ok != had || got != old {
 				t.Fatalf("step %d: %.4q has %v, want %v", step, member, got, old)
 			}
 			switch op := r.IntN(100); {
 			case op < 60:
-				z.Set(member, score)
+				z.Set([]byte(member), score)
 				model[member] = score
 			case op < 95:
 				if delete(model, member); z.Delete(member) != had {
@@ -109,7 +109,7 @@ func TestSortedSetEdits(t *testing.T) {
 			default:
 				source := z
 				z = source.Object().Clone().ZSet()
-				source.Set(member, 99)
+				source.Set([]byte(member), 99)
 				z.Object().settle(db.Limits)
 			}
 			var want []Scored
@@ -163,9 +163,9 @@ func TestAnyReachesEveryKey(t *testing.T) {
 func TestSortedSetFrom(t *testing.T) {
 	eachLayout(t, func(t *testing.T, db *DB, r *rand.Rand, name func() string) {
 		z := db.NewSortedSet(1, 1).ZSet()
-		z.Set("", 5)
+		z.Set(nil, 5)
 		for range 100 {
-			z.Set(name(), float64(r.IntN(10)))
+			z.Set([]byte(name()), float64(r.IntN(10)))
 			least := float64(r.IntN(12) - 1)
 			want := slices.DeleteFunc(z.All(), func(s Scored) bool { return s.Score < least })
 			if got := slices.Collect(z.From(least)); !slices.Equal(got, want) {
@@ -225,7 +225,7 @@ func changeRandomly(o *Object, r *rand.Rand) {
 	case o.Kind == List:
 		o.Remove(name, 1, r.IntN(2) == 0)
 	case o.Kind == SortedSet && adds:
-		o.ZSet().Set(string(name), float64(r.IntN(1000))/4)
+		o.ZSet().Set(name, float64(r.IntN(1000))/4)
 	case o.Kind == SortedSet:
 		o.ZSet().Delete(string(name))
 	case o.Kind == Hash && adds:

@@ -42,7 +42,7 @@ func TestScanContinuesInACopy(t *testing.T) {
 	db, key := New(), []byte("z")
 	db.Put(key, db.NewSortedSet(members, 1), 0)
 	for i := range members {
-		db.Held("z").ZSet().Set(fmt.Sprint(i), float64(-i))
+		db.Held("z").ZSet().Set(fmt.Append(nil, i), float64(-i))
 	}
 	seen := map[string]bool{}
 	note := func(name string, _ []byte, _ float64) { seen[name] = true }

@@ -158,29 +158,42 @@ func (z *ZSet) find(member string) (int, float64) {
 }
 
 // Score returns the score of a member.
-func (z *ZSet) Score(member string) (float64, bool) {
-	i, score := z.find(member)
+func (z *ZSet) Score(member []byte) (float64, bool) {
+	i, score := z.find(view(member))
 	return score, i >= 0
 }
 
-// Set gives a member its score and adds it if it is new.
-func (z *ZSet) Set(member string, score float64) {
-	i, old := z.find(member)
+// Set gives a member its score, and adds a copy of it if it is new.
+func (z *ZSet) Set(member []byte, score float64) {
+	i, old := z.find(view(member))
 	if i >= 0 && old == score {
 		return // even if one of them is -0
 	}
-	if l := z.body.limits; i < 0 && l != nil && (len(member) > l.ZSetValue || z.Len() >= l.ZSetEntries) {
-		z.convertToSkiplist()
-	}
 	switch {
 	case i < 0:
+		z.expectMember(len(member))
 	case z.body.zset != nil:
 		z.body.zset.move(i, z.stored(score))
 		return
 	default:
 		z.Object().edit().delete(i)
 	}
-	z.add(Scored{member, score})
+	if !z.addToPage(Scored{view(member), score}) {
+		z.widen().add(Scored{string(member), z.stored(score)})
+	}
+}
+
+// Add is [ZSet.Set] for a member that is known to be new. It may keep the member's bytes.
+func (z *ZSet) Add(m Scored) {
+	z.expectMember(len(m.Member))
+	z.add(m)
+}
+
+// expectMember converts the encoding, if necessary, before a member of a length is added.
+func (z *ZSet) expectMember(length int) {
+	if l := z.body.limits; l != nil && (length > l.ZSetValue || z.Len() >= l.ZSetEntries) {
+		z.convertToSkiplist()
+	}
 }
 
 // stored returns a score as the encoding keeps it. A listpack keeps integral scores as integers, which have no -0 (t_zset.c:zzlInsertAt).
@@ -191,13 +204,17 @@ func (z *ZSet) stored(score float64) float64 {
 	return score
 }
 
-// add adds a new member.
+// add is [ZSet.Add] without a change of the encoding.
 func (z *ZSet) add(m Scored) {
-	var buf [8]byte
-	m.Score = z.stored(m.Score)
-	if z.body.zset != nil || !z.Object().edit().insertPair(z.Rank(m.before), m.Member, packScore(&buf, m.Score)) {
-		z.widen().add(m)
+	if !z.addToPage(m) {
+		z.widen().add(Scored{m.Member, z.stored(m.Score)})
 	}
+}
+
+// addToPage adds a copy of a new member, and reports whether the set has a page that it fits.
+func (z *ZSet) addToPage(m Scored) bool {
+	var buf [8]byte
+	return z.body.zset == nil && z.Object().edit().insertPair(z.Rank(m.before), m.Member, packScore(&buf, z.stored(m.Score)))
 }
 
 // Delete removes a member and reports whether it was there.

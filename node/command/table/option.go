@@ -5,9 +5,10 @@ import "bytes"
 // Option normalizes an argument that Redis compares with strcasecmp, such as a keyword: it cuts at the first NUL and lowercases ASCII. So
 // "EX\x00y" is the option EX, and "\x00EX" is empty. Names of commands, subcommands, keys, users and directives are not cut; see Lookup.
 func Option(b []byte) string {
-	var buf [32]byte
-	return string(lower(buf[:0], beforeNUL(b)))
+	return string(appendOption(make([]byte, 0, 32), b)) // short enough to be inlined, so the result can stay on the caller's stack
 }
+
+func appendOption(buf, b []byte) []byte { return lower(buf, beforeNUL(b)) }
 
 // beforeNUL is an argument as C reads it.
 func beforeNUL(b []byte) []byte {

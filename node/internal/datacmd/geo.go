@@ -115,7 +115,7 @@ func scoreOf(z *store.ZSet, member []byte) (float64, bool) {
 	if z == nil {
 		return 0, false
 	}
-	return z.Score(string(member))
+	return z.Score(member)
 }
 
 func geoPos(ks *Keyspace, c *client.Conn) {

@@ -63,7 +63,7 @@ func (ks *Keyspace) searchPlaces(c *client.Conn, q geoQuery) {
 
 // memberArg returns a member's position, or replies with an error.
 func memberArg(c *client.Conn, z *store.ZSet, member []byte) (p geo.Point, ok bool) {
-	score, ok := z.Score(string(member))
+	score, ok := z.Score(member)
 	if !ok {
 		c.Err("ERR could not decode requested zset member")
 		return p, false
@@ -261,7 +261,7 @@ func (ks *Keyspace) storePlaces(c *client.Conn, found []place, q geoQuery) {
 		if q.distances {
 			p.score = p.distance / q.shape.Unit
 		}
-		z.Set(p.member, p.score)
+		z.Set([]byte(p.member), p.score)
 	}
 	eventName := "georadiusstore"
 	if q.search {

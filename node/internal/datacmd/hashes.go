@@ -12,12 +12,12 @@ import (
 )
 
 // hashTarget returns the hash at key, creating it if needed. Mirrors t_hash.c:hashTypeLookupWriteOrCreate.
-func (ks *Keyspace) hashTarget(c *client.Conn, key []byte) (*hash, bool) {
+func (ks *Keyspace) hashTarget(c *client.Conn, key []byte) (hash, bool) {
 	o, ok := ks.lookupWrite(c, key, store.Hash)
 	if !ok {
-		return nil, false
+		return hash{}, false
 	}
-	h := &hash{ks: ks, key: key, o: o}
+	h := hash{ks: ks, key: key, o: o}
 	h.create()
 	return h, true
 }

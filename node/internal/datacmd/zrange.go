@@ -215,7 +215,7 @@ func zrange(ks *Keyspace, c *client.Conn, at int, stores bool, t rangeType, reve
 	}
 	result := ks.DB.NewSortedSet(len(out)*cstr.BoolInt(t == byRank), 0).ZSet() // Redis presizes only for ranks
 	for _, m := range out {
-		result.Set(m.Member, m.Score)
+		result.Add(m)
 	}
 	ks.storeZSet(c, argv[1], result, "zrangestore")
 }

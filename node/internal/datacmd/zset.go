@@ -78,12 +78,13 @@ options:
 		c.Err("ERR INCR option supports a single increment-element pair")
 		return
 	}
-	scores := make([]float64, len(pairs)/2)
-	for j := range scores {
-		var ok bool
-		if scores[j], ok = scoreArg(c, pairs[2*j]); !ok {
+	scores := make([]float64, 0, 32) // a constant capacity keeps the scores of a short command on the stack
+	for j := 0; j < len(pairs); j += 2 {
+		score, ok := scoreArg(c, pairs[j])
+		if !ok {
 			return
 		}
+		scores = append(scores, score)
 	}
 	key := argv[1]
 	z, ok := ks.zsetTarget(c, key)
@@ -101,7 +102,7 @@ options:
 		z.Expect(len(scores))
 	}
 	for j := 0; z != nil && j < len(scores); j++ {
-		member, score := string(pairs[2*j+1]), scores[j]
+		member, score := pairs[2*j+1], scores[j]
 		old, exists := z.Score(member)
 		if exists && nx || !exists && xx {
 			continue

@@ -50,7 +50,7 @@ func (s source) score(member string) (float64, bool) {
 	case s.value.Kind == store.Set:
 		return 1, isMember(s.value.Dict(), []byte(member)) == 1
 	}
-	return s.value.ZSet().Score(member)
+	return s.value.ZSet().Score([]byte(member))
 }
 
 func (s source) members(yield func(store.Scored) bool) {
