@@ -23,6 +23,7 @@
 //   - The heap can exceed maxmemory by about a sixteenth between two collections. Below 32 MB, up to 4 MB of working buffers do not count.
 //   - used_memory includes garbage. Below 32 MB it does so only up to maxmemory, and with at most 500 keys it is the sum of the keys,
 //     the clients' input, and what else the last collection found. INFO never collects garbage.
+//   - After COPY, a list, a small collection or a string of 1 KB or more counts toward maxmemory only once, until either key is changed.
 //   - For client-output-buffer-limit, replies count in full. Redis does not count strings of 16 KB or more that it sends without copying.
 //   - A random sample with a count below -16,777,216 is refused, and so is a string, LCS table or sample above 1 GB and a quarter of the
 //     machine's memory.

@@ -135,6 +135,21 @@ func TestWorkingBuffersDoNotCount(t *testing.T) {
 	}
 }
 
+// Copies that share their bytes are larger in sum than the heap. That must not pass for a negative overhead, which would outlive them.
+func TestSharedBytesLeaveNoCredit(t *testing.T) {
+	r := newRig(t)
+	r.e.SetOwnHeap(true)
+	r.run("a CONFIG SET maxmemory 1gb => +OK\na SETRANGE b 999999 x => :1000000")
+	for i := range 100 {
+		r.eval("COPY", "b", fmt.Sprint("{b}", i))
+	}
+	r.e.stats.Heap.Collect()
+	r.eval("FLUSHALL")
+	if used := r.e.reportedMemory(); used <= 0 {
+		t.Errorf("used_memory is %d", used)
+	}
+}
+
 // A manual failover needs the dataset to stay unchanged (evict.c:isSafeToPerformEvictions).
 func TestNoEvictionInAPause(t *testing.T) {
 	newRig(t, "maxmemory-policy allkeys-lru").run(`a SET b v => +OK

@@ -8,16 +8,16 @@ import (
 // Clone returns a copy of a value, without its key and expiry. It may run while another goroutine reads the value.
 //
 // The copy has the encoding and the order of its source, so that a scan can continue in it. It may share the bytes of elements, which
-// commands replace and never write to. Pages are shared too, until one side changes them.
+// commands replace and never write to. Pages and long strings are shared too, until one side changes them.
 func (o *Object) Clone() *Object {
 	c := &Object{
 		Kind: o.Kind, Encoding: o.Encoding, body: o.body,
 		form: o.form, compressed: o.compressed, undecided: o.undecided, loadedPacked: o.loadedPacked,
 	}
 	switch {
-	case o.Kind == String:
+	case o.Kind == String && len(o.Str) < longString:
 		c.Str = slices.Clone(o.Str)
-	case o.isSmall():
+	case o.Kind == String, o.isSmall():
 		c.Str, c.shared, o.shared = o.Str, true, true
 	case o.Kind == List:
 		c.body = &body{limits: o.body.limits, list: o.body.list.clone()}

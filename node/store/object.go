@@ -56,11 +56,11 @@ type Object struct {
 	compressed   bool // of a list: what [Limits.CompressLists] was when it became a quicklist
 	undecided    bool // see [ZSet.Undecided]
 	loadedPacked bool // see [Object.AsListpack]
-	shared       bool // a copy may have the same page
+	shared       bool // a copy may have the same Str
 
 	expire int64 // zero means never
 	key    string
-	// Str is the value of a string. A small collection keeps its page here.
+	// Str is the value of a string. Call [Object.Unshare] before writing or appending to it. A small collection keeps its page here.
 	Str []byte
 }
 

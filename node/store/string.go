@@ -1,9 +1,16 @@
 package store
 
-import "unsafe"
+import (
+	"slices"
+	"unsafe"
+)
 
 // room is the combined length of key and value up to which a string is embedded in its object's allocation.
 const room = 24
+
+// longString is the length from which a copy shares the bytes of a string. A shorter one is copied at once, because after sharing both sides
+// would copy it for their first write.
+const longString = 1 << 10
 
 type small struct {
 	Object
@@ -20,6 +27,13 @@ func NewString(key, val []byte) *Object {
 	s.key = unsafe.String(&s.room[0], n) // these bytes are never written again: Str starts after them
 	s.Str = append(s.room[n:n], val...)
 	return &s.Object
+}
+
+// Unshare gives a string memory of its own if a copy may have the same.
+func (o *Object) Unshare() {
+	if o.shared {
+		o.Str, o.shared = slices.Clone(o.Str), false
+	}
 }
 
 // SetString is Put with a copy of val. It reuses the memory of the existing string, unless that is much too large.
@@ -42,6 +56,9 @@ func (db *DB) SetString(key, val []byte, expire int64) {
 // reusable reports whether a value, which may be nil, is a string whose memory can be overwritten with size bytes and is not much too large.
 func (db *DB) reusable(o *Object, size int) bool {
 	if o == nil || o.Kind != String {
+		return false
+	}
+	if o.shared {
 		return false
 	}
 	if len(db.snapshots) > 0 { // a snapshot may still read the old value

@@ -15,7 +15,7 @@ import (
 
 const wrongRuns = "INVALIDOBJ Corrupted HLL object detected"
 
-// checkHLL returns an object's HyperLogLog, or replies with an error. Mirrors hyperloglog.c:isHLLObjectOrReply.
+// checkHLL returns an object's HyperLogLog for reading, or replies with an error. Mirrors hyperloglog.c:isHLLObjectOrReply.
 func checkHLL(c *client.Conn, o *store.Object) (h hyperloglog.HLL, ok bool) {
 	if _, ok = checkType(c, o, store.String); !ok {
 		return nil, false
@@ -25,6 +25,12 @@ func checkHLL(c *client.Conn, o *store.Object) (h hyperloglog.HLL, ok bool) {
 		return nil, false
 	}
 	return o.Str, true
+}
+
+// editHLL returns an object's HyperLogLog, which [checkHLL] has accepted, for a change in place.
+func editHLL(o *store.Object) hyperloglog.HLL {
+	o.Unshare()
+	return o.Str
 }
 
 func newHLL() *store.Object { return &store.Object{Str: hyperloglog.New(), Encoding: store.Raw} }
@@ -38,11 +44,11 @@ func pfadd(ks *Keyspace, c *client.Conn) {
 		ks.setKey(key, o, 0)
 		changes++
 	}
-	h, ok := checkHLL(c, o)
+	_, ok := checkHLL(c, o)
 	if !ok {
 		return
 	}
-	limit := int(ks.Settings.HLLSparseMaxBytes)
+	h, limit := editHLL(o), int(ks.Settings.HLLSparseMaxBytes)
 	for _, element := range c.Argv[2:] {
 		var changed bool
 		if h, changed, ok = h.Add(element, limit); !ok {
@@ -85,7 +91,7 @@ func pfcount(ks *Keyspace, c *client.Conn) {
 			c.Err(wrongRuns)
 			return
 		}
-		h.SetEstimate(n)
+		editHLL(o).SetEstimate(n)
 		o.Encoding = store.Raw
 		ks.Modified(key)
 	}
@@ -147,7 +153,7 @@ func pfmerge(ks *Keyspace, c *client.Conn) {
 		o = newHLL()
 		ks.setKey(key, o, 0)
 	}
-	h := hyperloglog.HLL(o.Str)
+	h := editHLL(o)
 	if dense {
 		h, _ = h.MakeDense() // cannot fail: the merge validated it
 	}

@@ -326,6 +326,7 @@ func appendCmd(ks *Keyspace, c *client.Conn) {
 		if ks.tooLong(c, int64(len(o.Str)), int64(len(val))) {
 			return
 		}
+		o.Unshare()
 		o.Str, o.Encoding = append(o.Str, val...), store.Raw
 	}
 	ks.updated(key, 1, event.String, "append")
@@ -404,12 +405,13 @@ func setRange(ks *Keyspace, c *client.Conn) {
 	c.Int(int64(len(o.Str)))
 }
 
-// growString makes the string at least size bytes long, creating it where o is nil, and reports whether that changed it.
+// growString prepares a string for writes to its first size bytes, creating it where o is nil, and reports whether it has grown.
 func (ks *Keyspace) growString(key []byte, o *store.Object, size int) (_ *store.Object, grown bool) {
 	if o == nil {
 		o = &store.Object{}
 		ks.setKey(key, o, 0)
 	}
+	o.Unshare()
 	if grown = size > len(o.Str); grown {
 		o.Str = append(o.Str, make([]byte, size-len(o.Str))...)
 	}

@@ -77,7 +77,7 @@ func (h *Heap) Collect() {
 	h.allocated = int64(UsedMemory())
 	h.Live, h.Exempt = h.allocated, h.Clients.ReplicaOutput()
 	if h.Own && h.Live <= smallHeap {
-		overhead := h.Live - h.Exempt - h.keyBytes() - h.clientBytes()
+		overhead := max(h.Live-h.Exempt-h.keyBytes()-h.clientBytes(), 0) // keyBytes counts shared bytes once for each copy
 		if h.overhead == 0 || overhead < h.overhead || h.Settings.MaxMemory == 0 {
 			h.overhead = overhead
 		}
