@@ -20,6 +20,7 @@ type Encoder struct {
 	lzf     *compressor
 	scratch []byte // memory for compressed strings
 	pack    []byte // memory for listpacks and intsets
+	payload []byte // memory for [Encoder.Dump]
 }
 
 // NewEncoder returns an encoder with the default settings of Redis.
@@ -202,6 +203,13 @@ func (e *Encoder) AppendDump(b []byte, o *store.Object) []byte {
 	start := len(b)
 	b = binary.LittleEndian.AppendUint16(e.Append(b, o), Version)
 	return binary.LittleEndian.AppendUint64(b, checksum(0, b[start:]))
+}
+
+// Dump returns the payload of [Encoder.AppendDump], which is valid until the next call.
+func (e *Encoder) Dump(o *store.Object) []byte {
+	b := e.AppendDump(e.payload, o)
+	e.payload = reusable(b)
+	return b
 }
 
 // DumpOK reports whether a payload has a supported version and the right checksum. A checksum of 0 is not verified. Mirrors

@@ -2,12 +2,10 @@ package rdb
 
 import (
 	"encoding/binary"
-	"slices"
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/listpack"
 	"github.com/slotdiff/slotdiff/node/store"
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // unpack returns the elements of a listpack, or a description of its defect.
@@ -22,12 +20,7 @@ func unpack(b []byte) (elements [][]byte, wrong string) {
 
 // packInts returns a set of integers as an intset. Mirrors intset.c.
 func (e *Encoder) packInts(d *store.Dict) []byte {
-	members := make([]int64, d.Len())
-	for i := range members {
-		name, _ := d.At(i)
-		members[i], _ = resp.ParseInt([]byte(name))
-	}
-	slices.Sort(members) // a set that has never been in a keyspace may be in any order
+	members := d.AppendInts(make([]int64, 0, 512)) // a constant capacity keeps an intset of the default limit on the stack
 	size := 2
 	if n := len(members); n > 0 {
 		switch lo, hi := members[0], members[n-1]; {

@@ -56,10 +56,34 @@ func compareNumbers(a, b string) int {
 	return 0
 }
 
-// number returns the value of an intset member.
-func number(name string) int64 {
-	n, _ := resp.ParseInt([]byte(name))
-	return n
+// number returns the value of an intset member, which was validated when it was added.
+func number(name string) (n int64) {
+	sign := int64(1)
+	if name[0] == '-' {
+		sign, name = -1, name[1:]
+	}
+	for i := range len(name) {
+		n = 10*n + int64(name[i]-'0')
+	}
+	return sign * n // the least int64 overflows twice, to itself
+}
+
+// AppendInts appends the members of a set of integers in ascending order.
+func (d *Dict) AppendInts(list []int64) []int64 {
+	start := len(list)
+	if w := d.body.dict; w != nil {
+		for _, name := range w.names {
+			list = append(list, number(name))
+		}
+		slices.Sort(list[start:]) // a set that has never been in a keyspace may be in any order
+		return list
+	}
+	p := d.page()
+	for i := range p.len() {
+		name, _ := p.pair(i)
+		list = append(list, number(name))
+	}
+	return list
 }
 
 // Add puts a member into a set of a keyspace and reports whether it is new. Mirrors t_set.c:setTypeAddAux.

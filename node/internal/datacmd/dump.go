@@ -28,7 +28,7 @@ func dump(ks *Keyspace, c *client.Conn) {
 	if o := ks.lookupRead(c.Argv[1]); o == nil {
 		c.Null()
 	} else {
-		c.Bulk(ks.Encoder().AppendDump(nil, o))
+		c.Bulk(ks.Encoder().Dump(o))
 	}
 }
 
