@@ -32,7 +32,7 @@ func (z *compressor) compress(out, b []byte, limit int) (packed []byte, ok bool)
 	base := z.base // an entry for the first offset counts as empty, as in liblzf
 	z.base += uint32(len(b))
 	start := len(out)
-	pending, i := 0, 0 // b[pending:i] are literals that have not been appended
+	pending, i := 0, 1 // b[pending:i] are literals that have not been appended; the first byte always is one
 	for i < len(b)-2 {
 		next := threeAt(b, i)
 		slot := &z.seen[lzfHash(next)]
@@ -46,7 +46,7 @@ func (z *compressor) compress(out, b []byte, limit int) (packed []byte, ok bool)
 		if out = appendLiterals(out, b[pending:i]); len(out)-start+4 >= limit {
 			return out[:start], false
 		}
-		n := matching(b[ref:], b[i:])
+		n := matching(b, ref, i)
 		if code := n - 2; code < 7 {
 			out = append(out, byte(back>>8+code<<5), byte(back))
 		} else {
@@ -55,7 +55,7 @@ func (z *compressor) compress(out, b []byte, limit int) (packed []byte, ok bool)
 		i += n
 		pending = i
 		if i < len(b)-2 {
-			last := binary.BigEndian.Uint32(b[i-2:])
+			last := binary.BigEndian.Uint32(b[i-2 : i+2])
 			z.seen[lzfHash(last>>8)] = base + uint32(i-2)
 			z.seen[lzfHash(last)] = base + uint32(i-1)
 		}
@@ -66,11 +66,8 @@ func (z *compressor) compress(out, b []byte, limit int) (packed []byte, ok bool)
 	return appendLiterals(out, b[pending:]), true
 }
 
-// threeAt returns the three bytes at an offset as a number.
-func threeAt(b []byte, i int) uint32 {
-	b = b[i : i+3]
-	return uint32(b[0])<<16 | uint32(b[1])<<8 | uint32(b[2])
-}
+// threeAt returns the three bytes at an offset as a number. The offset must not be zero.
+func threeAt(b []byte, i int) uint32 { return binary.BigEndian.Uint32(b[i-1:i+3]) & (1<<24 - 1) }
 
 // lzfHash hashes the lowest three bytes of v.
 func lzfHash(v uint32) uint32 { return (v>>(24-lzfHashBits) - v*5) & (1<<lzfHashBits - 1) }
@@ -87,19 +84,19 @@ func appendLiterals(out, b []byte) []byte {
 	return out
 }
 
-// matching returns the length of the common prefix of two texts whose first three bytes match. If 16 more bytes remain, liblzf compares
+// matching returns the length of the common prefix at two offsets whose first three bytes match. If 16 more bytes remain, liblzf compares
 // them without a bounds check, and so may find a longer match than it otherwise would.
-func matching(ref, at []byte) int {
-	n, most := 3, min(len(at)-2, lzfRef)
+func matching(b []byte, ref, at int) int {
+	n, most := 3, min(len(b)-at-2, lzfRef)
 	if most > 16 {
 		most = max(most, n+16)
 	}
 	for ; n+8 <= most; n += 8 {
-		if differ := binary.LittleEndian.Uint64(ref[n:]) ^ binary.LittleEndian.Uint64(at[n:]); differ != 0 {
+		if differ := binary.LittleEndian.Uint64(b[ref+n:ref+n+8]) ^ binary.LittleEndian.Uint64(b[at+n:at+n+8]); differ != 0 {
 			return n + bits.TrailingZeros64(differ)/8
 		}
 	}
-	for n < most && ref[n] == at[n] {
+	for n < most && b[ref+n] == b[at+n] {
 		n++
 	}
 	return n
