@@ -1,3 +1,7 @@
+// The race detector makes slices.Grow allocate twice.
+
+//go:build !race
+
 package command
 
 import (
