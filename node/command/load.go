@@ -31,13 +31,17 @@ func (e *Engine) SetLoading(on bool) { e.persistence.loading.on = on }
 // without reading from its clients, so they never get -LOADING. Mirrors rdb.c:rdbLoadProgressCallback.
 func (e *Engine) SetLongSync(long bool) { e.persistence.loading.longSync = long }
 
-// inLongSync reports whether such a snapshot is being loaded, and the old keys are not served meanwhile.
-func (e *Engine) inLongSync() bool {
+// longSyncRefuses reports whether such a snapshot is being loaded, and the client's command may not run meanwhile. If the old keys are still
+// served, only few commands are refused. Mirrors the checks of server.c:processCommand.
+func (e *Engine) longSyncRefuses(c *client.Conn) bool {
 	if !e.persistence.loading.longSync {
 		return false
 	}
 	loading, async := e.upstream.Loading()
-	return loading && !async
+	if async {
+		return c.Cmd.Has(table.NoAsyncLoading) || c.Cmd == cmdExec && c.QueueFlags&table.NoAsyncLoading != 0
+	}
+	return loading && !c.Cmd.Has(table.Loading)
 }
 
 // Loaded records how many keys of an RDB file were stored, and how many had expired.

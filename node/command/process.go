@@ -176,7 +176,7 @@ func (e *Engine) process(c *client.Conn) {
 		e.reject(c, "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")
 		return
 	}
-	if e.persistence.loading.on && !runsWhileLoading(c) || e.inLongSync() && !cmd.Has(table.Loading) {
+	if e.persistence.loading.on && !runsWhileLoading(c) || e.longSyncRefuses(c) {
 		e.reject(c, "LOADING Redis is loading the dataset in memory")
 		return
 	}
