@@ -2,6 +2,7 @@ package repl
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -82,6 +83,7 @@ type Replica struct {
 	line         []byte // an incomplete reply line
 	nextAttempt  int64  // when to try to connect
 	lastAck      int64  // when the last ACK or keepalive was sent
+	firstBreak   int64  // when a transfer first broke off since the link was last up; zero if none has
 	disconnected bool   // the connection ended while the snapshot was being loaded
 	rdbChannel   bool   // the full sync uses the RDB channel
 	legacy       bool   // the master has not given its offset, so it gets no periodic ACK
@@ -149,7 +151,7 @@ func (r *Replica) logf(warning bool, format string, args ...any) {
 func (r *Replica) Follow(now int64, host string, port int, set Settings) {
 	switch r.state {
 	case None:
-		r.DownSince = 0
+		r.DownSince, r.firstBreak = 0, 0
 	case Connected:
 		r.DownSince = now
 	}
@@ -176,6 +178,9 @@ const retryInterval = 1000
 func (r *Replica) Lost(now int64, why string) {
 	if r.state <= Connect {
 		return
+	}
+	if r.State() == Sync && r.firstBreak == 0 {
+		r.firstBreak = now
 	}
 	next := now + retryInterval
 	if r.state == Connected {
@@ -479,9 +484,10 @@ func (r *Replica) Loaded(now int64) {
 
 func (r *Replica) online(now int64) {
 	r.backlog.Restored, r.Demoted, r.Uncached, r.OtherShard = false, false, false, false
-	if r.DownSince != 0 {
-		r.Down += now - r.DownSince
+	// If the link has never been up, the outage counts from the first broken transfer. Mirrors replicationAbortSyncTransfer.
+	if since := cmp.Or(r.DownSince, r.firstBreak); since != 0 {
+		r.Down += now - since
 	}
-	r.UpSince = now
+	r.UpSince, r.firstBreak = now, 0
 	r.state, r.step, r.DownSince, r.Heard, r.rdbChannel = Connected, pong, 0, now, false
 }
