@@ -48,6 +48,9 @@ func (e *Engine) Execute(cl *Client, argv [][]byte) {
 	e.serveReady()
 }
 
+// EmptyLine reports that a client has sent an empty line, which is no command.
+func (e *Engine) EmptyLine(cl *Client) { e.downstream.Keepalive(cl.conn()) }
+
 // run runs c.Argv. A command that blocks is finished when its client is unblocked.
 func (e *Engine) run(c *client.Conn) {
 	start := len(c.Out)

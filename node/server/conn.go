@@ -122,6 +122,9 @@ func (s *server) readClient(c *conn) {
 		s.closeClient(c)
 		return
 	}
+	if b := c.in.Buffered(); len(b) > 0 && (b[0] == '\n' || b[0] == '\r') {
+		s.engine.EmptyLine(c.client)
+	}
 	s.processInput(c)
 }
 

@@ -294,6 +294,14 @@ func (d *Downstream) CreateBacklog() {
 	d.Backlog.Resize(int(min(max(d.Settings.ReplBacklogSize, 16<<10), math.MaxInt32)))
 }
 
+// Keepalive records an empty line from a client. A replica sends such lines while it loads a snapshot, so that it does not time out. Mirrors
+// networking.c:processInlineBuffer.
+func (d *Downstream) Keepalive(c *client.Conn) {
+	if r := c.Repl; r != nil && r.State == client.Online {
+		r.LastAck = d.Clock.Mono
+	}
+}
+
 // acknowledged records a replica's REPLCONF ACK.
 func (d *Downstream) acknowledged(c *client.Conn, offset, logged int64) {
 	r := c.Repl
