@@ -64,7 +64,8 @@ func (e *Engine) run(c *client.Conn) {
 	e.clients.Current = nil
 	before, selected := e.downstream.Backlog.Offset, e.downstream.Selected
 	e.propagation.Commit()
-	if e.downstream.Backlog.Offset != offset {
+	waits := c.Wait != nil && c.Wait.Acks != nil // the GETACK of a WAIT is no write of the client
+	if e.downstream.Backlog.Offset != offset && !waits {
 		c.WriteOffset = e.downstream.Backlog.Offset
 	}
 	if e.downstream.Backlog.Offset != before && !e.clients.Resumed { // Redis propagates a woken command after it has forgotten the slot
