@@ -305,7 +305,9 @@ func (s *Suite) config(r Run) runner.Config {
 		},
 	}
 	if r.Prepare != nil {
-		cfg.Prepare = func(ctx context.Context, c *scenario.Case) *scenario.Case { return r.Prepare(ctx, s.Oracle, s.Target, c) }
+		cfg.Prepare = func(ctx context.Context, c *scenario.Case) *scenario.Case {
+			return r.Prepare(ctx, s.Oracle, s.Target, c)
+		}
 	}
 	if s.Any != nil {
 		cfg.Any = s.Any.WithRedis
