@@ -116,7 +116,10 @@ func compile(in []commands.Arg, group string) []arg {
 		if a.Token != nil {
 			n.token = []byte(*a.Token)
 		}
-		n.use = useOf(k, a.Name, group)
+		if usual, ok := expiryArguments[strings.ToUpper(string(n.token))]; ok && (k == kindInteger || k == kindUnixTime) {
+			n.name, n.kind = usual.name, usual.kind
+		}
+		n.use = useOf(n.kind, n.name, group)
 		out = append(out, n)
 	}
 	return out

@@ -2,6 +2,7 @@ package cmdgen
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -69,6 +70,20 @@ func TestUnknownCommandNamesOnlyThisMachine(t *testing.T) {
 		_, r, long := catalog.ByName[name].PairRows(nil)
 		if diff := cmp.Diff(want, spelled(r, long)); diff != "" {
 			t.Error(diff)
+		}
+	}
+}
+
+// Valkey's INCREX calls its times "ex" and "px".
+func TestExpiryOfANewCommandIsLongWhateverItsName(t *testing.T) {
+	for token, want := range map[string]string{
+		"EX": strconv.Itoa(matrix.Duration), "px": strconv.Itoa(matrix.Duration), "EXAT": "4102444800", "PXAT": "4102444800000", "BY": "1",
+	} {
+		catalog := NewCatalog([]commands.Info{{Name: "bump", Arity: 3}},
+			[]commands.Doc{{Name: "bump", Group: "string", Arguments: []commands.Arg{{Name: "n", Type: "integer", Token: &token}}}})
+		_, r, _ := catalog.ByName["bump"].PairRows(nil)
+		if got := spelled(r)[0]; got != "BUMP "+token+" "+want {
+			t.Errorf("got %s, want the value %s", got, want)
 		}
 	}
 }

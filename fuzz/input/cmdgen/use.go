@@ -47,6 +47,16 @@ var useByName = map[string]use{
 	"index2": useDB, "weight": useScore,
 }
 
+// expiryArguments describes the number after each option that sets an expiry, as Redis does for SET. A new command may give it any name. With the
+// values of another number, keys would expire at random moments during later calls.
+var expiryArguments = map[string]struct {
+	name string
+	kind kind
+}{
+	"EX": {"seconds", kindInteger}, "EXAT": {"unix-time-seconds", kindUnixTime},
+	"PX": {"milliseconds", kindInteger}, "PXAT": {"unix-time-milliseconds", kindUnixTime},
+}
+
 func useOf(k kind, name, group string) use {
 	if u, ok := streamUses[name]; ok && group == "stream" {
 		return u
