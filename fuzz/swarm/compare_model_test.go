@@ -100,7 +100,10 @@ func (s *store) Run(_ context.Context, t *trace.Trace, _ drive.Options) (*drive.
 	c.seed, c.shortIO = t.Seed, t.ShortIO
 	for i, step := range t.Steps {
 		args := append(slices.Clip(step.Args), "", "", "")
-		c.limit = max(c.limit, clientLimitOf(step))
+		withLimits(step, func(limit, _ int64) int64 {
+			c.limit = max(c.limit, limit)
+			return limit
+		})
 		command := args[0]
 		if s.patches[command+" "+args[1]] != nil {
 			command += " " + args[1]

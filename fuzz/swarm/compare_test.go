@@ -258,6 +258,35 @@ func TestLimitOnClientsMovesWithTheSeed(t *testing.T) {
 	}
 }
 
+// The output of the reference always fits the limit.
+func TestLimitOnOutputMovesWithTheSeed(t *testing.T) {
+	t.Parallel()
+	for name, row := range map[string]struct {
+		size           int64
+		isRace, blamed bool
+	}{
+		"a few bytes more":  {size: 20010},
+		"a further block":   {size: 20000 + 16<<10},
+		"a much larger one": {size: 100000, blamed: true},
+		// This is what the rule misses: a race runs without the limit.
+		"a much larger one under some seeds": {size: 100000, isRace: true},
+	} {
+		closing := map[string]patch{"GET": func(c call) string {
+			isLarger := !row.isRace || c.seed%2 == 1
+			if isLarger && 0 < c.limit && c.limit < row.size {
+				return "-ERR closed"
+			}
+			return stock["GET"](c)
+		}}
+		input := traceOf("CONFIG SET client-output-buffer-limit", "GET {b}k").InVirtualTime(1)
+		input.Steps[0].Args = append(input.Steps[0].Args, "normal 20000 0 0 pubsub 0 0 60")
+		v := compareAll(t, closing, nil, input)
+		if (v.causes() != "") != row.blamed || (v.facts[outcome.Transient] == 0) != row.blamed {
+			t.Errorf("%s: %q, %v", name, v.causes(), v.facts)
+		}
+	}
+}
+
 func TestTheFirstChangeIsShownBeforeItsReduction(t *testing.T) {
 	t.Parallel()
 	for _, stopped := range []bool{false, true} {

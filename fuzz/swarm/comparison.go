@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"slices"
-	"strconv"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
@@ -23,7 +21,7 @@ type comparison struct {
 	engine            *Engine
 	trace             *trace.Trace
 	reference, target *drive.Result
-	// unlimited is set if reruns have no maxmemory-clients.
+	// unlimited is set if reruns have no limit on the memory of clients.
 	unlimited bool
 }
 
@@ -47,40 +45,6 @@ func (c *comparison) Rerun(ctx context.Context, side answers.Side, reseed, until
 	}
 	res, err := c.engine.run(ctx, build, c.reseeded(reseed), drive.Options{Transcribe: true, Until: until})
 	return &res.Transcript, err
-}
-
-// reseeded returns the trace with another seed, and with maxmemory-clients raised by a random amount. That simulates clients of another size, which a
-// preload library cannot produce if the allocator is statically linked.
-func (c *comparison) reseeded(by int) *trace.Trace {
-	const most = 256 << 10 // twice the least limit that Redis enforces
-	t := c.trace.InVirtualTime(c.trace.Seed + uint64(by))
-	steps, more := slices.Clone(t.Steps), rand.New(rand.NewPCG(t.Seed, 0)).Int64N(most)
-	for i, s := range steps {
-		if limit := clientLimitOf(s); limit > 0 && c.unlimited {
-			steps[i].Args = append(s.Args[:3:3], "0")
-		} else if limit > 0 {
-			steps[i].Args = append(s.Args[:3:3], strconv.FormatInt(limit+more, 10))
-		}
-	}
-	return t.With(steps)
-}
-
-// clientLimitOf returns the value to which a step sets maxmemory-clients, or zero if it sets no limit that clients can reach.
-func clientLimitOf(s trace.Step) int64 {
-	if !s.Is("CONFIG", "SET", "maxmemory-clients") || len(s.Args) != 4 {
-		return 0
-	}
-	limit, err := strconv.ParseInt(s.Args[3], 10, 32)
-	if err != nil {
-		return 0
-	}
-	return limit
-}
-
-func (c *comparison) WithoutLimits() answers.Input {
-	other := *c
-	other.unlimited = true
-	return &other
 }
 
 func (c *comparison) Has(feature string) bool { return c.engine.traits.features(c.trace)[feature] }
