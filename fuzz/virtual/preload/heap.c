@@ -4,8 +4,9 @@
 
 #include <stdlib.h>
 
-// A few blocks of each size are held back. The sizes reach beyond that of a client.
-enum { SMALLEST = 16, SIZES = 28, HELD = 4, MOST_BALLAST = 256 << 10 };
+// A few blocks of each size are held back. The sizes reach beyond that of a client. Up to LAST_EXACT, glibc keeps a list of free blocks for
+// every STEP bytes, so a block of a similar size would not be handed out for a client.
+enum { STEP = 16, LAST_EXACT = 1024, SIZES = 70, HELD = 4, MOST_BALLAST = 256 << 10 };
 
 static void *(*allocate)(size_t);
 static void (*release)(void *);
@@ -35,11 +36,14 @@ void heap_shuffle(void) {
         return;
     if (!ballast)
         ballast = allocate(1 + draw(MOST_BALLAST));
-    size_t size = SMALLEST;
-    for (int i = 0; i < SIZES; i++, size += size / 5) {
+    size_t size = STEP;
+    for (int i = 0; i < SIZES; i++, size += size < LAST_EXACT ? STEP : size / 5) {
+        for (int j = 0; j < HELD; j++)
+            if (!held[i][j])
+                held[i][j] = allocate(size);
         void **slot = &held[i][draw(HELD)];
         void *old = *slot;
-        *slot = allocate(size + draw(size / 5));
+        *slot = allocate(size);
         release(old);
     }
 }

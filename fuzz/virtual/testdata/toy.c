@@ -105,6 +105,21 @@ static void relay(int fd) {
         dprintf(fd, " %d %d", counts[call][0], counts[call][1]);
 }
 
+static int by_address(const void *a, const void *b) {
+    return *(char *const *)a < *(char *const *)b ? -1 : 1;
+}
+
+// leave_blocks frees some blocks in the order of their addresses, as a server does with clients that time out together.
+static void leave_blocks(size_t size) {
+    enum { BLOCKS = 7 };
+    char *blocks[BLOCKS];
+    for (int i = 0; i < BLOCKS; i++)
+        blocks[i] = malloc(size);
+    qsort(blocks, BLOCKS, sizeof *blocks, by_address);
+    for (int i = 0; i < BLOCKS; i++)
+        free(blocks[i]);
+}
+
 static void serve(int fd) {
     char request[256] = {0};
     ssize_t length = read(fd, request, sizeof request - 1);
@@ -117,6 +132,10 @@ static void serve(int fd) {
         dprintf(fd, "%ld %d %u", (long)time(NULL), getpid(), random);
     } else if (request[0] == '>') { // no read can cut a request of one byte
         relay(fd);
+    } else if (request[0] == '+') { // a size follows, and the reply is the address of a block that is never freed
+        dprintf(fd, "%zu", (size_t)malloc(strtoul(request + 1, NULL, 10)));
+    } else if (request[0] == '-') {
+        leave_blocks(strtoul(request + 1, NULL, 10));
     } else if (strstr(request, "figures")) {
         figures(fd);
 #ifdef OWN_CLOCK
