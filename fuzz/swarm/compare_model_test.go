@@ -201,9 +201,14 @@ func (v verdicts) causes() string {
 }
 
 // compareAll runs traces on a stock store and on a patched one, whose random numbers always differ.
-func compareAll(t *testing.T, patches map[string]patch, b *baseline.Baseline, traces ...*trace.Trace) (v verdicts) {
+func compareAll(t *testing.T, patches map[string]patch, b *baseline.Baseline, traces ...*trace.Trace) verdicts {
 	t.Helper()
-	e, tri := gateOf(new(store), &store{patches: patches, stream: 1}, b), triage.New(triage.Options{ReferenceKind: refkind.OtherBuild, Baseline: b})
+	return compareStores(t, new(store), &store{patches: patches, stream: 1}, b, traces...)
+}
+
+func compareStores(t *testing.T, reference, target *store, b *baseline.Baseline, traces ...*trace.Trace) (v verdicts) {
+	t.Helper()
+	e, tri := gateOf(reference, target, b), triage.New(triage.Options{ReferenceKind: refkind.OtherBuild, Baseline: b})
 	for _, tr := range traces {
 		c, _ := e.runBoth(t.Context(), tr) // a store has no errors
 		m, _ := e.compare(t.Context(), c.target, c.reference, new(campaign.Stats))

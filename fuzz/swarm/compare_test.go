@@ -258,7 +258,7 @@ func TestLimitOnClientsMovesWithTheSeed(t *testing.T) {
 	}
 }
 
-// The output of the reference always fits the limit.
+// One build closes a client whose output exceeds the limit. The other has less output, or ignores the limit. Either may be the target.
 func TestLimitOnOutputMovesWithTheSeed(t *testing.T) {
 	t.Parallel()
 	for name, row := range map[string]struct {
@@ -283,6 +283,9 @@ func TestLimitOnOutputMovesWithTheSeed(t *testing.T) {
 		v := compareAll(t, closing, nil, input)
 		if (v.causes() != "") != row.blamed || (v.facts[outcome.Transient] == 0) != row.blamed {
 			t.Errorf("%s: %q, %v", name, v.causes(), v.facts)
+		}
+		if v := compareStores(t, &store{patches: closing}, &store{stream: 1}, nil, input); (v.causes() != "") != row.blamed {
+			t.Errorf("%s, and the target ignores the limit: %q, %v", name, v.causes(), v.facts)
 		}
 	}
 }
