@@ -157,18 +157,23 @@ func TestBuildsThatAreFarApart(t *testing.T) {
 // runSeries returns the summary of some drawn episodes, and the first that is left.
 func runSeries(ctx context.Context, t *testing.T, e *Engine, first, n uint64, atOnce int) (*campaign.Summary, uint64) {
 	t.Helper()
+	sum, left := runEpisodes(ctx, t, e.Series(ctx, 7, func(position uint64) uint64 { return first + position }), n, atOnce)
+	return sum, first + left
+}
+
+// runEpisodes returns the summary of the first n positions of a series, and the first position without a verdict.
+func runEpisodes(ctx context.Context, t *testing.T, s *Series, n uint64, atOnce int) (sum *campaign.Summary, left uint64) {
+	t.Helper()
 	opts := campaign.Options{Execs: n, Dir: t.TempDir(), Concurrency: atOnce, Workers: atOnce, Target: oracle.Identity{How: oracle.Bundled}}
-	opts.Triage.ReferenceKind, opts.Triage.Bugs, opts.Triage.Baseline = refkind.OtherBuild, e.env.Bugs, e.env.Baseline
-	series := e.Series(ctx, 7, func(position uint64) uint64 { return first + position })
-	sum, err := campaign.Run(ctx, series, opts)
+	opts.Triage.ReferenceKind, opts.Triage.Bugs, opts.Triage.Baseline = refkind.OtherBuild, s.env.Bugs, s.env.Baseline
+	sum, err := campaign.Run(ctx, s, opts)
 	if sum == nil {
 		t.Fatal(err)
 	}
-	var position uint64
-	for series.HasVerdict(position) {
-		position++
+	for s.HasVerdict(left) {
+		left++
 	}
-	return sum, first + position
+	return sum, left
 }
 
 func TestGateFollowsFromItsSeed(t *testing.T) {
@@ -190,21 +195,43 @@ func TestGateFollowsFromItsSeed(t *testing.T) {
 	}
 }
 
+// Episodes run ahead of triage, so the stop waits for the verdicts that it must keep.
 func TestStoppedGateKeepsItsVerdicts(t *testing.T) {
 	t.Parallel()
+	const finished = 5
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	target := new(store)
-	e := gateOf(new(store), target, nil)
-	target.patches = map[string]patch{"INFO": func(c call) string {
-		if e.ran.Load() >= 5 {
+	var series *Series
+	series = gateOf(new(store), &store{patches: changes["INFO: extra fields gained"]}, nil).Series(ctx, 7, func(position uint64) uint64 {
+		if position == finished {
+			<-series.progressOf(finished - 1).examined
 			stop()
 		}
-		return infoWith("gained:1\r\n")(c)
-	}}
-	sum, next := runSeries(ctx, t, e, 0, 50, 1)
-	if next == 0 || next > 5 || len(sum.Findings) != 1 || sum.Findings[0].Outcome() != outcome.Different {
+		return position
+	})
+	sum, next := runEpisodes(ctx, t, series, 50, 1)
+	if next != finished || len(sum.Findings) != 1 || sum.Findings[0].Outcome() != outcome.Different {
 		t.Errorf("up to episode %d: %+v", next, sum.Findings)
+	}
+}
+
+// The stop comes in each of the first reruns in turn, which reach from the confirmation into the reduction.
+func TestEpisodeThatIsStoppedInTriageHasNoVerdict(t *testing.T) {
+	t.Parallel()
+	for reruns := int32(1); reruns <= 20; reruns++ {
+		ctx, stop := context.WithCancel(t.Context())
+		target := new(store)
+		target.patches = map[string]patch{"INFO": func(c call) string {
+			if target.runs.Load() > reruns {
+				stop()
+			}
+			return infoWith("gained:1\r\n")(c)
+		}}
+		sum, next := runSeries(ctx, t, gateOf(new(store), target, nil), 0, 1, 1)
+		if next != 0 || sum.ExitCode == outcome.ExitOK {
+			t.Errorf("stopped in rerun %d: exit code %d up to episode %d", reruns, sum.ExitCode, next)
+		}
+		stop()
 	}
 }
 
