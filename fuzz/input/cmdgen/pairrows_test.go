@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/harness/step/matrix"
+	"github.com/slotdiff/slotdiff/harness/step/matrix/used"
 )
 
 func spelled(rows ...*matrix.Row) (calls []string) {
@@ -85,5 +86,22 @@ func TestExpiryOfANewCommandIsLongWhateverItsName(t *testing.T) {
 		if got := spelled(r)[0]; got != "BUMP "+token+" "+want {
 			t.Errorf("got %s, want the value %s", got, want)
 		}
+	}
+}
+
+// Two instances choose different keys for a shorter list, which could not be compared.
+func TestKeysOfASlotAreListedAllOrNone(t *testing.T) {
+	keys := 0
+	for _, part := range used.Parts() {
+		keys += len(part.Keys)
+	}
+	_, r, _ := LoadCatalog().ByName["cluster|getkeysinslot"].PairRows(nil)
+	for _, call := range r.Calls {
+		if count, err := strconv.Atoi(call[len(call)-1]); len(call) == 4 && err == nil && count > 0 && count < keys {
+			t.Errorf("%s lists only some of %d keys", matrix.Spell(call), keys)
+		}
+	}
+	if want := "CLUSTER GETKEYSINSLOT 3300 1000"; spelled(r)[0] != want {
+		t.Errorf("the plain call is %s, want %s", spelled(r)[0], want)
 	}
 }

@@ -94,6 +94,8 @@ func (s *style) values(c *Command, a *arg, n int) []string {
 		return []string{"nosuch*", "*1", "{b}*"}
 	case a.use == useCount || name == "numranges":
 		return []string{strconv.Itoa(s.repeats(a))}
+	case name == "count" && c.Name == "cluster|getkeysinslot": // all keys or none, because any other part of them is chosen by chance
+		return []string{"1000", "0"}
 	case a.use == useTimeout && a.kind == kindInteger && c.Blocks:
 		return []string{"1"}
 	case a.use == useTimeout && a.kind == kindInteger:
