@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
+	"weak"
 
 	"github.com/slotdiff/slotdiff/node/listpack"
 	"github.com/slotdiff/slotdiff/node/store"
@@ -20,7 +21,8 @@ type Encoder struct {
 	lzf     *compressor
 	scratch []byte // memory for compressed strings
 	pack    []byte // memory for listpacks and intsets
-	payload []byte // memory for [Encoder.Dump]
+	// payload is the memory for [Encoder.Dump]. It may be large, so the garbage collector is free to take it.
+	payload weak.Pointer[[]byte]
 }
 
 // NewEncoder returns an encoder with the default settings of Redis.
@@ -156,8 +158,7 @@ func (e *Encoder) appendBody(b []byte, o *store.Object, kind byte, packed []byte
 		return e.appendQuicklist(b, o)
 	case kind == typeZSet2:
 		b = appendLength(b, uint64(o.ZSet().Len()))
-		members := o.ZSet().All()
-		for _, member := range slices.Backward(members) { // the highest first
+		for member := range o.ZSet().Backward() {
 			b = e.appendString(b, []byte(member.Member))
 			b = binary.LittleEndian.AppendUint64(b, math.Float64bits(member.Score))
 		}
@@ -207,9 +208,13 @@ func (e *Encoder) AppendDump(b []byte, o *store.Object) []byte {
 
 // Dump returns the payload of [Encoder.AppendDump], which is valid until the next call.
 func (e *Encoder) Dump(o *store.Object) []byte {
-	b := e.AppendDump(e.payload, o)
-	e.payload = reusable(b)
-	return b
+	b := e.payload.Value()
+	if b == nil {
+		b = new([]byte)
+		e.payload = weak.Make(b)
+	}
+	*b = e.AppendDump((*b)[:0], o)
+	return *b
 }
 
 // DumpOK reports whether a payload has a supported version and the right checksum. A checksum of 0 is not verified. Mirrors

@@ -123,6 +123,10 @@ func TestSortedSetEdits(t *testing.T) {
 			if got := z.All(); !slices.Equal(got, want) {
 				t.Fatalf("step %d: %.4v, want %.4v", step, got, want)
 			}
+			slices.Reverse(want)
+			if got := slices.Collect(z.Backward()); !slices.Equal(got, want) {
+				t.Fatalf("step %d: backward %.4v, want %.4v", step, got, want)
+			}
 			if got := z.Rank(func(s Scored) bool { return s.Score >= score }); got != below {
 				t.Fatalf("step %d: %d members are below %v, want %d", step, got, score, below)
 			}
@@ -211,7 +215,7 @@ func contents(o *Object) (all []string) {
 		}
 		return all
 	}
-	o.ScanElements(0, o.Len(), func(name string, val []byte, score float64) { all = append(all, name+string(val)+fmt.Sprint(score)) })
+	o.ScanElements(0, o.Len(), func(e Element) { all = append(all, e.Name+string(e.Value)+fmt.Sprint(e.Score)) })
 	return all
 }
 

@@ -92,7 +92,7 @@ func TestScanElements(t *testing.T) {
 	seen := map[string]bool{}
 	gone := 1
 	for cursor := uint64(0); ; {
-		cursor = o.ScanElements(cursor, 10, func(name string, _ []byte, _ float64) { seen[name] = true })
+		cursor = o.ScanElements(cursor, 10, func(e Element) { seen[e.Name] = true })
 		if cursor == 0 {
 			break
 		}

@@ -8,6 +8,7 @@ import "github.com/slotdiff/slotdiff/slot"
 func (db *DB) Scan(cursor uint64, count int) (next uint64, objects []*Object) {
 	const slotBits, droppedBits = 14, 16
 	first := int(cursor % slot.Count)
+	objects = make([]*Object, 0, min(count, db.Len()))
 	for s := db.used.Next(first); s >= 0; s = db.used.Next(s + 1) {
 		from := uint64(0)
 		if s == first {
@@ -24,23 +25,36 @@ func (db *DB) Scan(cursor uint64, count int) (next uint64, objects []*Object) {
 	return 0, objects
 }
 
+// Element is a member of a set or a sorted set, or a field of a hash.
+type Element struct {
+	Name   string
+	Value  []byte  // of a field
+	Expire int64   // of a field; zero means never
+	Score  float64 // in a sorted set
+}
+
 // ScanElements yields about count elements of a set, hash or sorted set starting at a cursor, and returns the next cursor, which is 0 at
 // the end. A collection that is not a hash table is yielded all at once. An element that exists from the first call to the last is yielded
 // at least once: the scan runs backward, and a deletion only moves the last element to an earlier position.
-func (o *Object) ScanElements(cursor uint64, count int, f func(name string, val []byte, score float64)) uint64 {
-	field := func(name string, val []byte) { f(name, val, 0) }
+func (o *Object) ScanElements(cursor uint64, count int, f func(Element)) uint64 {
+	at := func(i int) {
+		name, val := o.Dict().At(i)
+		f(Element{Name: name, Value: val, Expire: o.Dict().TimeAt(i)})
+	}
 	switch {
 	case o.Kind == SortedSet && o.form == table:
 		members := o.body.zset.members
-		return backwards(cursor, count, len(members), func(i int) { f(members[i].Member, nil, members[i].Score) })
+		return backwards(cursor, count, len(members), func(i int) { f(Element{Name: members[i].Member, Score: members[i].Score}) })
 	case o.Kind == SortedSet:
 		for m := range o.ZSet().Range(0, o.Len()) {
-			f(m.Member, nil, m.Score)
+			f(Element{Name: m.Member, Score: m.Score})
 		}
 	case o.form == table:
-		return backwards(cursor, count, o.Len(), func(i int) { field(o.Dict().At(i)) })
+		return backwards(cursor, count, o.Len(), at)
 	default:
-		o.Dict().All(field)
+		for i := range o.Len() {
+			at(i)
+		}
 	}
 	return 0
 }

@@ -45,7 +45,7 @@ func TestScanContinuesInACopy(t *testing.T) {
 		db.Held("z").ZSet().Set(fmt.Append(nil, i), float64(-i))
 	}
 	seen := map[string]bool{}
-	note := func(name string, _ []byte, _ float64) { seen[name] = true }
+	note := func(e Element) { seen[e.Name] = true }
 	cursor := db.Held("z").ScanElements(0, members/2, note)
 	defer db.Snapshot().Close()
 	db.Change(key)

@@ -270,6 +270,21 @@ func (z *ZSet) Range(from, to int) iter.Seq[Scored] {
 	}
 }
 
+// Backward yields the members from the highest to the lowest. The set must not change meanwhile.
+func (z *ZSet) Backward() iter.Seq[Scored] {
+	return func(yield func(Scored) bool) {
+		if w := z.body.zset; w != nil {
+			w.order.Reverse(yield)
+			return
+		}
+		for i := z.Len() - 1; i >= 0; i-- {
+			if !yield(z.At(i)) {
+				return
+			}
+		}
+	}
+}
+
 // From yields the members that have at least a score, in order. The set must not change meanwhile.
 func (z *ZSet) From(score float64) iter.Seq[Scored] {
 	return func(yield func(Scored) bool) {

@@ -80,13 +80,16 @@ func scan(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	next, objects := ks.DB.Scan(cursor, opt.count)
-	var names []string
+	names := make([]string, 0, len(objects))
 	for _, o := range objects {
 		if ks.Visible(o) && opt.matches(o.Key()) && ks.DB.Lookup([]byte(o.Key()), ks.now()) != nil && (!opt.typed || o.Kind.String() == opt.kind) {
 			names = append(names, o.Key())
 		}
 	}
-	replyScan(c, next, names)
+	beginScan(c, next, len(names))
+	for _, name := range names {
+		c.Text(name)
+	}
 }
 
 // scanElements mirrors db.c:scanGenericCommand for HSCAN, SSCAN and ZSCAN.
@@ -95,7 +98,7 @@ func scanElements(ks *Keyspace, c *client.Conn, kind store.Kind) {
 	if !ok {
 		return
 	}
-	o := ks.readOr(c, kind, func(c *client.Conn) { replyScan(c, 0, nil) })
+	o := ks.readOr(c, kind, func(c *client.Conn) { beginScan(c, 0, 0) })
 	if o == nil {
 		return
 	}
@@ -103,32 +106,37 @@ func scanElements(ks *Keyspace, c *client.Conn, kind store.Kind) {
 	if !ok {
 		return
 	}
-	gone := func(name string) bool {
-		if kind != store.Hash {
-			return false
-		}
-		when, _ := o.Dict().Time([]byte(name))
-		return ks.fieldExpired(when)
-	}
-	var words []string
-	next := o.ScanElements(cursor, opt.count, func(name string, val []byte, score float64) {
-		switch {
-		case !opt.matches(name) || gone(name):
-		case kind == store.SortedSet && o.ZSet().Packed():
-			words = append(words, name, string(resp.FormatDouble(nil, score)))
-		case kind == store.SortedSet:
-			words = append(words, name, string(cstr.FormatLongDouble(score)))
-		case kind == store.Hash && !opt.noValues:
-			words = append(words, name, string(val))
-		default:
-			words = append(words, name)
-		}
+	c.DeferredAs(func(words int) { beginScan(c, cursor, words) }, func() (words int) {
+		cursor = o.ScanElements(cursor, opt.count, func(e store.Element) {
+			if !opt.matches(e.Name) || ks.fieldExpired(e.Expire) {
+				return
+			}
+			c.Text(e.Name)
+			words++
+			switch {
+			case kind == store.SortedSet:
+				c.Bulk(scanScore(o.ZSet(), e.Score))
+				words++
+			case kind == store.Hash && !opt.noValues:
+				c.Bulk(e.Value)
+				words++
+			}
+		})
+		return words
 	})
-	replyScan(c, next, words)
 }
 
-func replyScan(c *client.Conn, cursor uint64, words []string) {
+// scanScore returns a score as ZSCAN writes it, which depends on the encoding.
+func scanScore(z *store.ZSet, score float64) []byte {
+	if z.Packed() {
+		return resp.FormatDouble(nil, score)
+	}
+	return cstr.FormatLongDouble(score)
+}
+
+// beginScan writes the start of a reply, which the given number of bulk strings must follow.
+func beginScan(c *client.Conn, cursor uint64, words int) {
 	c.Array(2)
 	c.Text(strconv.FormatUint(cursor, 10))
-	c.Texts(words)
+	c.Array(words)
 }
