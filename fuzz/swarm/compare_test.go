@@ -215,7 +215,7 @@ func TestStoppedGateKeepsItsVerdicts(t *testing.T) {
 	}
 }
 
-// The stop comes in each of the first reruns in turn, which reach from the confirmation into the reduction.
+// The stop comes in each of the first twenty reruns in turn.
 func TestEpisodeThatIsStoppedInTriageHasNoVerdict(t *testing.T) {
 	t.Parallel()
 	for reruns := int32(1); reruns <= 20; reruns++ {
