@@ -3,9 +3,12 @@ package commands
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
@@ -166,26 +169,39 @@ func (s *side) reset(t *cmdgen.Topology, stopActiveExpiry bool) error {
 	return err
 }
 
-// addPuppet starts a puppet whose ports differ from those of both nodes, which may be in networks of their own. A port in a reply must
-// identify its owner.
+// addPuppet starts a puppet on reserved ports, because a node dials the client port of its master, where it must not find another server. Each
+// name keeps its pair until the testbed closes: a pair for every episode would use them all up.
 func (bed *testbed) addPuppet(ctx context.Context, name string, words []string) error {
 	for {
-		p, err := puppet.New(puppet.Config{Name: name, Seed: nodeSeed, Words: words, TLS: transport.In(ctx)})
-		if err != nil {
-			return err
+		if bed.ports[name] == nil {
+			port, err := oracle.AcquirePort()
+			if err != nil {
+				return err
+			}
+			bed.ports[name] = port
 		}
-		taken := false
-		for _, s := range bed.sides {
-			for _, port := range []uint16{p.Addr().Port(), p.BusAddr().Port()} {
-				taken = taken || port == s.node.Addr().Port() || port == s.node.BusAddr().Port()
+		if port := bed.ports[name]; !bed.nodeHas(port) {
+			p, err := puppet.New(puppet.Config{Name: name, Seed: nodeSeed, Port: port.Client(), Words: words, TLS: transport.In(ctx)})
+			if err == nil {
+				bed.puppets[name] = p
+			}
+			if !errors.Is(err, syscall.EADDRINUSE) { // the reservation does not bind other programs
+				return err
 			}
 		}
-		if !taken {
-			bed.puppets[name] = p
-			return nil
-		}
-		defer p.Close() // hold its ports, so that the next puppet gets different ones
+		bed.releasePort(name)
 	}
+}
+
+// nodeHas reports whether a node has a port of the pair, as it may in a network of its own. A port in a reply must identify its owner.
+func (bed *testbed) nodeHas(pair *oracle.Port) bool {
+	inPair := func(a netip.AddrPort) bool { return a.Port() == pair.Client() || a.Port() == pair.Bus() }
+	return slices.ContainsFunc(bed.sides[:], func(s *side) bool { return inPair(s.node.Addr()) || inPair(s.node.BusAddr()) })
+}
+
+func (bed *testbed) releasePort(name string) {
+	bed.ports[name].Release()
+	delete(bed.ports, name)
 }
 
 func (bed *testbed) closePuppets() {

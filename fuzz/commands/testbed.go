@@ -25,6 +25,8 @@ type testbed struct {
 	support *cmdgen.Support
 	// puppets are shared by both sides, so that their ports and ids are equal in replies.
 	puppets map[string]*puppet.Puppet
+	// ports has the pair that is reserved for each puppet's name.
+	ports map[string]*oracle.Port
 	// topo is the topology that was built last. intact is set while no command can have changed its slot table.
 	topo   *cmdgen.Topology
 	intact bool
@@ -46,7 +48,7 @@ const (
 )
 
 func newTestbed(opts Options) *testbed {
-	bed := &testbed{support: cmdgen.NewSupport(), settleTime: firstSettleTime, sides: [2]*side{
+	bed := &testbed{support: cmdgen.NewSupport(), settleTime: firstSettleTime, ports: map[string]*oracle.Port{}, sides: [2]*side{
 		{name: "oracle", index: oracleSide, driver: opts.Oracle, settings: map[string]string{}},
 		{name: "target", index: targetSide, driver: opts.Target, settings: map[string]string{}},
 	}}
@@ -73,6 +75,9 @@ func (bed *testbed) bind(ctx context.Context) {
 func (bed *testbed) close() {
 	bed.closePuppets()
 	bed.stopSides()
+	for name := range bed.ports {
+		bed.releasePort(name)
+	}
 }
 
 func (bed *testbed) stopSides() {
