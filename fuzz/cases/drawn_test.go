@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -41,9 +42,11 @@ func TestDrawnHistoriesOnRedis(t *testing.T) {
 	t.Parallel()
 	longtest.Slow(t)
 	cfg := runner.Config{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Explore: true, Patience: caserun.Patience}
+	ctx, stop := slowdown.Watch(t.Context()) // a history needs seconds of processor time, so its deadline must move with the load
+	defer stop()
 	e, served := drawingEngine(), 0
 	for seed := range uint64(2) {
-		res := runner.Run(t.Context(), e.drawn(seed), cfg)
+		res := runner.Run(ctx, e.drawn(seed), cfg)
 		if res.Verdict != verdict.Pass {
 			t.Errorf("seed %d: %s, %s", seed, res.Verdict, res.Cause)
 		}

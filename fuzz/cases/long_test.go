@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -50,8 +51,10 @@ func TestHistoriesOfDataOnRedis(t *testing.T) {
 	longtest.Slow(t)
 	histories := engineWithHistories(3).longHistories(1)
 	cfg := runner.Config{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Explore: true, Patience: caserun.Patience}
+	ctx, stop := slowdown.Watch(t.Context()) // a history needs seconds of processor time, so its deadline must move with the load
+	defer stop()
 	for i, want := range map[int]string{1: `"MULTI"`, 2: " zset "} {
-		res := runner.Run(t.Context(), histories[i].Mutants[0], cfg)
+		res := runner.Run(ctx, histories[i].Mutants[0], cfg)
 		shows := func(st verdict.Step) bool { return strings.Contains(strings.Join(st.Oracle.Given(), "\n"), want) }
 		if res.Verdict != verdict.Pass || !slices.ContainsFunc(res.Steps[max(0, len(res.Steps)-8):], shows) {
 			t.Errorf("history %d: %s, %s; want a pass that ends with %s", i, res.Verdict, res.Cause, want)
