@@ -1,5 +1,10 @@
-// Package longtest keeps slow and long tests out of a plain go test. Slow tests run for every change, in .ci/run; long ones run every
-// night. The package does not decide which tests those are.
+// Package longtest keeps costly tests out of a plain go test. A test names its tier in its first line:
+//
+//	longtest.Slow(t)   // .ci/run runs it for every commit
+//	longtest.Rotate(t) // .ci/run runs it for one commit in six, and if its file has changed
+//	longtest.Skip(t)   // a long test: only .ci/nightly runs it
+//
+// The package does not decide which tier a test belongs to; docs/dev/testing.md has the rules.
 package longtest
 
 import (

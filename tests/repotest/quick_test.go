@@ -22,6 +22,9 @@ var starters = map[string][]string{
 	"process":    {"Open"}, "bundled": {"Open"}, "container": {"Open"}, "choose": {"Open"}, "sides": {"Open"},
 }
 
+// tiers has the functions of package longtest that skip a test in a plain go test.
+var tiers = []string{"Slow", "Rotate", "RotateWith", "Skip"}
+
 // mayStartProcesses has the short tests on real Redis, and this package, which asks go and git about the repository.
 var mayStartProcesses = []string{"cmd/slotdiff/smoke_test.go", "tests/repotest"}
 
@@ -132,5 +135,5 @@ func skipsQuickRuns(s ast.Stmt) bool {
 		return false
 	}
 	call, ok := statement.X.(*ast.CallExpr)
-	return ok && (isSelector(call.Fun, "longtest", "Slow") || isSelector(call.Fun, "longtest", "Skip"))
+	return ok && slices.ContainsFunc(tiers, func(name string) bool { return isSelector(call.Fun, "longtest", name) })
 }
