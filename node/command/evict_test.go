@@ -2,8 +2,10 @@ package command
 
 import (
 	"fmt"
+	"maps"
 	"runtime"
 	runtimedebug "runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,25 +13,63 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// Each policy evicts the expected key first.
+// For each measure of a key's use, one key is the worst. Those that begin with "v-" have an expiry, and their use is later.
+var (
+	lastingKeys  = []string{"unwritten", "unused", "rare"}
+	volatileKeys = []string{"v-unwritten", "v-unused", "v-rare", "v-soon"}
+)
+
+// fillForEviction replaces all keys by lastingKeys and volatileKeys, and uses each as its name says.
+func fillForEviction(r *rig) {
+	use := func(key string, times int) {
+		for range times {
+			r.eval("GET", "{b}"+key)
+		}
+		r.run("advance 2000")
+	}
+	r.run("a FLUSHALL => +OK")
+	for _, key := range lastingKeys {
+		r.run("a SET {b}" + key + " v => +OK\nadvance 2000")
+	}
+	for _, key := range volatileKeys {
+		r.run("a SET {b}" + key + " v EX 1000 => +OK\nadvance 2000")
+	}
+	r.run("a EXPIRE {b}v-soon 100 => :1")
+	use("unused", 5)
+	use("unwritten", 5)
+	use("rare", 1)
+	use("v-unused", 5)
+	use("v-unwritten", 5)
+	use("v-rare", 2)
+	use("v-soon", 5)
+}
+
+// No two policies evict the same keys first.
 func TestEvictionPolicies(t *testing.T) {
-	for policy, want := range map[string]string{
-		"allkeys-lru": "{b}old", "volatile-lru": "{b}soon", "volatile-ttl": "{b}soon",
-		"allkeys-lfu": "{b}rare", "allkeys-lrm": "{b}read", "volatile-random": "{b}soon",
+	// In randomRounds, a random policy misses one of its keys less than once in ten million times. The others only must not look random.
+	const randomRounds, orderedRounds = 300, 10
+	all := slices.Concat(lastingKeys, volatileKeys)
+	for policy, want := range map[string][]string{
+		"allkeys-lrm": {"unwritten"}, "allkeys-lru": {"unused"}, "allkeys-lfu": {"rare"}, "allkeys-random": all,
+		"volatile-lrm": {"v-unwritten"}, "volatile-lru": {"v-unused"}, "volatile-lfu": {"v-rare"}, "volatile-random": volatileKeys,
+		"volatile-ttl": {"v-soon"},
 	} {
-		r := newRig(t, "maxmemory-samples 64", "lfu-log-factor 0", "maxmemory-policy "+policy)
-		for _, k := range []string{"{b}read", "{b}old", "{b}rare", "{b}often"} {
-			r.run("a SET " + k + " v => +OK\nadvance 2000")
+		r := newRig(t, "maxmemory-samples 64", "lfu-log-factor 0", "lfu-decay-time 0", "cluster-node-timeout 86400000", "maxmemory-policy "+policy)
+		rounds := orderedRounds
+		if len(want) > 1 {
+			rounds = randomRounds
 		}
-		r.run("a SET {b}soon v EX 100 => +OK\nadvance 2000")
-		for range 3 {
-			for _, k := range []string{"{b}read", "{b}often", "{b}old", "{b}soon"} {
-				r.eval("GET", k)
+		evicted := map[string]bool{}
+		for round := range rounds {
+			fillForEviction(r)
+			if !r.e.evict(1) || r.e.DB.Len() != len(all)-1 || r.e.stats.Evicted != int64(round+1) {
+				t.Fatalf("%s: %d keys are left, and %d evictions counted in round %d", policy, r.e.DB.Len(), r.e.stats.Evicted, round)
 			}
+			gone := slices.IndexFunc(all, func(key string) bool { return !r.e.DB.Holds("{b}" + key) })
+			evicted[all[gone]] = true
 		}
-		r.run("advance 2000\na GET {b}rare => $1|v\na GET {b}read => $1|v\na GET {b}often => $1|v\na GET {b}soon => $1|v")
-		if !r.e.evict(1) || r.e.DB.Holds(want) || r.e.DB.Len() != 4 || r.e.stats.Evicted != 1 {
-			t.Errorf("%s: %s is still there", policy, want)
+		if got := slices.Sorted(maps.Keys(evicted)); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+			t.Errorf("%s evicts %q first, want %q", policy, got, want)
 		}
 	}
 }

@@ -4,8 +4,15 @@ import "github.com/slotdiff/slotdiff/slot"
 
 // Sample calls f for up to n keys, starting at a random position. With volatile, it visits only keys with an expiry.
 func (db *DB) Sample(n int, volatile bool, random func(n int) int, f func(o *Object)) {
+	if volatile && n >= db.expires.Len() { // random draws would repeat some keys and miss others
+		db.expires.Scan(func(o *Object) bool {
+			f(o)
+			return true
+		})
+		return
+	}
 	if volatile {
-		for range min(n, db.expires.Len()) {
+		for range n {
 			if o, ok := db.expires.GetAt(random(db.expires.Len())); ok {
 				f(o)
 			}
