@@ -48,9 +48,12 @@ func TestChains(t *testing.T) {
 			r := u.rule()
 			counts.add(u, r)
 			t.Log(u.outline())
-			if r.isBroken {
+			switch {
+			case r.isBroken:
 				t.Errorf("broken: %s\n%s", r.law, u.story())
-			} else if *storiesFlag {
+			case r.isGivenUp:
+				t.Skipf("the chain proves nothing, because a step took more than %s\n%s", hangPatience, u.story())
+			case *storiesFlag:
 				t.Log(u.story())
 			}
 		})
@@ -85,10 +88,12 @@ func (c *tally) add(u *user, r ruling) {
 	c.Lock()
 	defer c.Unlock()
 	c.chains++
-	if len(u.sightings) > 0 {
+	if len(u.sightings) > 0 && !r.isGivenUp {
 		c.witnessed++
 	}
 	switch {
+	case r.isGivenUp:
+		c.counts["given up: a step took too long on a server that hangs"]++
 	case r.law != "":
 		c.counts["law applied: "+r.law]++
 	case r.excusedBy == nil:

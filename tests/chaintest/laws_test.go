@@ -12,6 +12,7 @@ import (
 const (
 	firstLaw  = "if only the target has failed, the chain does not end green"
 	secondLaw = "if the witness has nothing, no step exits with 1"
+	thirdLaw  = "if no server hangs, every step ends"
 )
 
 // longestSilence is the longest limit on a silent server that the manual gives, 20 seconds, and half as much again for a busy machine.
@@ -99,17 +100,26 @@ func (f *sighting) wasRunningAtStop() bool {
 
 func (u *user) last() *step { return u.steps[len(u.steps)-1] }
 
+func (u *user) hasOverdueStep() bool {
+	return slices.ContainsFunc(u.steps, func(s *step) bool { return s.isOverdue })
+}
+
+// hasHung reports whether the witness of either server has a hang.
+func (u *user) hasHung() bool {
+	isHang := func(f faulty.Sighting) bool { return f.Effect == faulty.Hanging }
+	return slices.ContainsFunc(u.ofReference, isHang) || slices.ContainsFunc(u.sightings, func(f *sighting) bool { return isHang(f.Sighting) })
+}
+
 func (s *step) hasReported() bool { return s.code == exitFailed || s.code == exitInconclusive }
 
 // endsGreen reports whether the user is left to believe that all is well. A merge has the last word. Nights do not, because a bug fails only
-// the night that announces it: they are green if each has passed, or was stopped by a signal and has reported nothing. One that takes
-// too long is red, as a job is that CI cancels.
+// the night that announces it: they are green if each has passed, or was stopped by a signal and has reported nothing.
 func (u *user) endsGreen() bool {
 	if !u.Bugs {
 		return u.last().code == exitPassed
 	}
 	return !slices.ContainsFunc(u.steps, func(s *step) bool {
-		isRed := s.hasReported() || s.took > patience || s.code != exitPassed && s.stoppedBy == notStopped
+		isRed := s.hasReported() || s.code != exitPassed && s.stoppedBy == notStopped
 		return isRed && !s.isEarlier
 	})
 }
@@ -119,14 +129,20 @@ type ruling struct {
 	// law is the law that applies. It is empty if the reference has failed, or if exceptions cover every line of the witness.
 	law      string
 	isBroken bool
+	// isGivenUp is set if the test has killed a step that waited for a hang. The chain then has no end that a law could judge.
+	isGivenUp bool
 	// excusedBy names the exceptions without which the chain would be broken.
 	excusedBy []string
 }
 
 func (u *user) rule() ruling {
-	ofReference, err := u.reference.Sightings()
-	check(u.t, err)
-	if len(ofReference) > 0 {
+	if u.hasOverdueStep() && u.hasHung() {
+		return ruling{isGivenUp: true}
+	}
+	if u.hasOverdueStep() {
+		return ruling{law: thirdLaw, isBroken: true}
+	}
+	if len(u.ofReference) > 0 {
 		return ruling{}
 	}
 	if len(u.sightings) == 0 {

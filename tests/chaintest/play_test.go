@@ -69,6 +69,8 @@ type user struct {
 	steps []*step
 	// sightings are the lines of the target's witness.
 	sightings []*sighting
+	// ofReference are the lines of the reference's witness.
+	ofReference []faulty.Sighting
 }
 
 func play(t *testing.T, c chain, p programs) *user {
@@ -93,7 +95,7 @@ func play(t *testing.T, c chain, p programs) *user {
 		return u
 	}
 	for night := range laterNights {
-		if len(u.sightings) > 0 && !u.endsGreen() {
+		if u.hasOverdueStep() || len(u.sightings) > 0 && !u.endsGreen() {
 			break // no later night can break a law
 		}
 		u.run(u.arguments(2+night, 0), stop{})

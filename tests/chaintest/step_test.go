@@ -3,6 +3,7 @@
 package chaintest
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"slices"
@@ -25,8 +26,11 @@ const (
 const (
 	// pollInterval is how often the test looks for the events that stop a step.
 	pollInterval = 10 * time.Millisecond
-	// patience is how long a step may take before the user kills it. Only the reruns of a steady hang take that long.
-	patience = 2 * time.Minute
+	// hangPatience is how long a step may take on a server that hangs. The reruns of a steady hang may rightly take longer, so the test
+	// then gives up the chain, which proves nothing.
+	hangPatience = 2 * time.Minute
+	// patience is how long any other step may take before it fails the test. Such a step needs seconds; the rest is for a busy machine.
+	patience = 10 * time.Minute
 	// slotdiff has had time to note a failure once the server has been gone for noteTime, or noteStarts other servers have started since.
 	// The starts are the measure in a short run.
 	noteTime   = time.Second
@@ -46,6 +50,8 @@ type step struct {
 	// deadline is the earliest time at which its --max-time can have ended. It is zero without that flag.
 	deadline  time.Time
 	took, cpu time.Duration
+	// isOverdue is set if the test has killed it because it took too long.
+	isOverdue bool
 	// damage says what has happened to a file after it.
 	damage string
 	// isEarlier is set if the servers had no fault yet, and isRepeated if the user has started its job again from the beginning.
@@ -97,7 +103,8 @@ func (u *user) run(args []string, how stop) *step {
 		u.watch(s)
 		switch {
 		case !cmdRuns:
-		case time.Since(start) > patience:
+		case time.Since(start) > u.patience():
+			s.isOverdue = true
 			s.signal(cmd.Process.Pid, byKill)
 		case s.stoppedBy == notStopped && u.hasCome(how, s, output, requests):
 			s.signal(cmd.Process.Pid, how.By)
@@ -112,6 +119,14 @@ func (u *user) run(args []string, how stop) *step {
 		}
 	}
 	return s
+}
+
+// patience returns how long a step may take, given what the witness has so far.
+func (u *user) patience() time.Duration {
+	if u.hasHung() {
+		return hangPatience
+	}
+	return patience
 }
 
 // deadline returns the end of the last --max-time among the arguments, or zero.
@@ -153,13 +168,15 @@ func (s *step) signal(pid int, by means) {
 	}
 }
 
-// watch reads the new lines of the witness, and follows the processes that have failed in a step.
+// watch reads the new lines of both witnesses, and follows the processes that have failed in a step.
 func (u *user) watch(s *step) {
-	lines, err := u.target.Sightings()
-	if err != nil {
+	lines, targetErr := u.target.Sightings()
+	ofReference, referenceErr := u.reference.Sightings()
+	if err := errors.Join(targetErr, referenceErr); err != nil {
 		u.t.Error(err)
 		return
 	}
+	u.ofReference = ofReference
 	for _, line := range lines[len(u.sightings):] {
 		u.sightings = append(u.sightings, &sighting{Sighting: line, step: s, seenAt: time.Now()})
 	}

@@ -67,6 +67,8 @@ func (u *user) outline() string {
 
 func (s *step) end() string {
 	switch {
+	case s.isOverdue:
+		return "killed because it took too long"
 	case s.stoppedBy == notStopped:
 		return fmt.Sprint("exit ", s.code)
 	case s.code == noExit:
