@@ -24,7 +24,7 @@ add-case NAME *ARGS:
 test:
     go test ./...
 
-# The same with the slow tests, as .ci/run runs them.
+# The same with the slow tests. .ci/run takes only a sixth of the rotating ones, as SLOTDIFF_TEST_SIXTH=1 does here.
 test-slow:
     go test -tags slow -timeout 30m ./...
 

@@ -19,7 +19,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # .ci/api compares with the released commit
+          fetch-depth: 0 # .ci/api compares with the released commit, and .ci/sixth counts the commits
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
@@ -35,6 +36,7 @@ func TestCheckoutThatDoesNotCompile(t *testing.T) {
 
 // A failure of the checkout's node names a function: the changed one while the change is not committed, and then the one that mirrors the case's source.
 func TestFailureOfTheCheckoutsNodeSaysWhereToLook(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	w := plainWorkspace(t, "GOWORK=off")
 	for _, dir := range []string{"cases", "cmd/slotnode", "fixtures", "internal", "node", "slot", "wire"} {

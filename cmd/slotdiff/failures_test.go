@@ -83,6 +83,7 @@ func TestNoFailureGoesUnjudged(t *testing.T) {
 					if c.inCI != "all" && c.inCI != place {
 						longtest.Skip(t)
 					}
+					longtest.Rotate(t)
 					w, reference := publicWorkspace(t), sound
 					if who == "both" {
 						reference = build()

@@ -15,7 +15,7 @@ import (
 
 // A new command has to say what its exit code 0 proves.
 func TestEveryCommandIsInTheGreenList(t *testing.T) {
-	list := setuptest.Read(t, "testdata/slow/green.txtar")
+	list := setuptest.Read(t, "testdata/script/green.txtar")
 	var check func(*cobra.Command)
 	check = func(parent *cobra.Command) {
 		for _, cmd := range parent.Commands() {

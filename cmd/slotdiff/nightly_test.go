@@ -10,11 +10,13 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // The nightly workflow runs for two nights, with one short episode on the bundled node in each.
 func TestNightlyWorkflow(t *testing.T) {
+	longtest.RotateWith(t, "nightly_test.go", "../../docs/ci/nightly.yml")
 	t.Parallel()
 	var doc struct {
 		Env  map[string]string

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
@@ -49,6 +50,7 @@ func buildContribution(t *testing.T) string {
 }
 
 func TestGateOfTheNodeJudgesAContribution(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	target, w := buildContribution(t), publicWorkspace(t)
 	const usesGetLen = "compare: recording\n\nnode a\n----\nok\n\na CLUSTER ADDSLOTSRANGE 0 8191\n----\n+OK\n\n" +

@@ -10,8 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kballard/go-shellquote"
+
 	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/ownbug"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
@@ -71,11 +74,23 @@ func writeOverlay(t *testing.T, sources map[string]string) string {
 	return setuptest.Write(t, filepath.Join(dir, "overlay.json"), overlay)
 }
 
+// flagsFor returns GOFLAGS, as an entry of the environment, for a build with an overlay. Nearly all packages of slotdiff are then compiled
+// again, which takes half the time without inlining. .ci/recipes has the same flags, so they share what their changes leave alone.
+func flagsFor(t *testing.T, overlay string) string {
+	t.Helper()
+	flags, err := exec.CommandContext(t.Context(), "go", "env", "GOFLAGS").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return "GOFLAGS=" + strings.TrimSpace(string(flags)) + " '-gcflags=github.com/slotdiff/slotdiff/...=-l -dwarf=false' -overlay=" + overlay
+}
+
 // buildWithFaults builds slotdiff, and with it the bundled node, with the injected faults.
 func buildWithFaults(t *testing.T) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "slotdiff")
-	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", overlayWithFaults(t), "-o", program, ".")
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".")
+	build.Env = append(os.Environ(), flagsFor(t, overlayWithFaults(t)))
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -127,8 +142,10 @@ func (f faultyBuild) writeCases(pong string) {
 }
 
 func TestFaultsInThisProcess(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	program := buildWithFaults(t)
+	t.Run("in the checkout", replayTestsTheCodecOfTheCheckout) // it finds the packages with the faults compiled
 	const campaign = "slotdiff fuzz garbage -v --generated-only --seed 5 --execs 1 --parallel 2 --max-reduce-time 1s --out out"
 	run := func(fault string, test func(f faultyBuild)) {
 		t.Run(fault, func(t *testing.T) {
@@ -184,5 +201,39 @@ func TestFaultsInThisProcess(t *testing.T) {
 			f.exits(1, "slotdiff merge parts --out out", "2 cases: 1 same, 1 changed")
 			f.exits(1, f.failure("first").ReplayCmd, "+PANG")
 		})
+	}
+}
+
+// replayTestsTheCodecOfTheCheckout runs an installed slotdiff. That has a codec of its own, which is not the one to test in a checkout.
+func replayTestsTheCodecOfTheCheckout(t *testing.T) {
+	t.Parallel()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	root, err := filepath.Abs(checkoutDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cache, err := exec.CommandContext(t.Context(), "go", "env", "GOCACHE").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	installed := filepath.Join(dir, "slotdiff")
+	setuptest.WriteProgram(t, installed, setuptest.Read(t, self))
+	// The programs of this checkout go into a cache of their own, so that no other test gets them.
+	checkout := &workspace{dir: root, env: append(os.Environ(), "XDG_CACHE_HOME="+t.TempDir(), "GOCACHE="+strings.TrimSpace(string(cache)),
+		flagsFor(t, overlayWithFaults(t)))}
+	const key = "Check accepts a packet that does not parse"
+	file := setuptest.Write(t, filepath.Join(dir, "finding", "repro.case"), "compare: none\n\nnode a\n----\nok\n\npuppet p\n----\nok\n\n"+
+		"p dial a\n----\nok\n\np send UPDATE\nabout $p.id configEpoch=1 slots=0\n----\nok\n")
+	setuptest.Write(t, filepath.Join(dir, "finding", "finding.json"),
+		`{"kind": "invariant", "cause": "invariant `+key+`", "title": "code that slotdiff shares with the bundled node: `+key+`"}`)
+	for fault, want := range map[string]int{"drops-valid": 1, "": 0} {
+		code, out := checkout.run(t, "sh", "FAULT="+fault+" "+shellquote.Join(installed, "replay", file, "--oracle", "recorded", "--out", filepath.Join(dir, "out")))
+		if code != want {
+			t.Errorf("with the fault %q: exit code %d, want %d\n%s", fault, code, want, out)
+		}
 	}
 }

@@ -62,6 +62,7 @@ func TestPopulation(t *testing.T) {
 		regressed.Regressed = true
 		y := young{server, seed, spec(server), spec(regressed)}
 		t.Run(fmt.Sprint("campaign/", seed), func(t *testing.T) {
+			longtest.Rotate(t)
 			t.Parallel()
 			own, args := server, []string{"fuzz", "--new", "--seed", fmt.Sprint(seed), "--fuzzers=swarm,commands,bus,cases", "--max-time=6m", "--execs=1", "--parallel=1"}
 			if own.Managed = seed%4 == 2; own.Managed {
@@ -76,6 +77,7 @@ func TestPopulation(t *testing.T) {
 		})
 		for name, law := range map[string]func(*testing.T){"run": y.isNotBlamed, "fuzz": y.isNotBlamedByFuzzers, "update": y.isRedUntilUpdated, "doctor": y.hasWhatDoctorSays} {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
+				longtest.Rotate(t)
 				t.Parallel()
 				t.Logf("%+v", server)
 				law(t)

@@ -177,7 +177,7 @@ func wantMerged(t *testing.T, dir string, code int, out string) {
 }
 
 func TestGitHubWorkflow(t *testing.T) {
-	longtest.Slow(t)
+	longtest.RotateWith(t, "recipes_test.go", "../../docs/ci/github.yml")
 	t.Parallel()
 	type step struct {
 		Uses, Run string
@@ -232,7 +232,7 @@ func TestGitHubWorkflow(t *testing.T) {
 }
 
 func TestGitLabJobs(t *testing.T) {
-	longtest.Slow(t)
+	longtest.RotateWith(t, "recipes_test.go", "../../docs/ci/gitlab.yml")
 	t.Parallel()
 	type job struct {
 		Parallel  int
@@ -262,7 +262,7 @@ func TestGitLabJobs(t *testing.T) {
 }
 
 func TestKubernetesJob(t *testing.T) {
-	longtest.Slow(t)
+	longtest.RotateWith(t, "recipes_test.go", "../../docs/ci/kubernetes.yaml", "../../docs/ci/kubernetes-merge.yaml")
 	t.Parallel()
 	type job struct {
 		Kind string

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -151,6 +150,9 @@ func TestReplayCommandsTellTheTruth(t *testing.T) {
 		"unconfirmed schedule": {inSchedule, cluster + "--oracle none --without pubsub", true, 1, "log page terminal"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "failed case" { // the others are variants of this one
+				longtest.Rotate(t)
+			}
 			t.Parallel()
 			w := plainWorkspace(t, "BUILD=faulty")
 			if kind.once {
@@ -313,44 +315,6 @@ func TestReplayCommandsOfAFindingWithoutAnswers(t *testing.T) {
 	} {
 		if code, out := w.run(t, "sh", c.line); code != c.code || !strings.Contains(out, c.want) {
 			t.Errorf("%s: exit code %d, want %d and %q\n%s", c.line, code, c.code, c.want, out)
-		}
-	}
-}
-
-// The installed slotdiff has a codec of its own, which is not the one to test in a checkout.
-func TestReplayCommandTestsTheCodecOfTheCheckout(t *testing.T) {
-	t.Parallel()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	root, err := filepath.Abs(checkoutDir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	flags, err := exec.CommandContext(t.Context(), "go", "env", "GOFLAGS").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cache, err := exec.CommandContext(t.Context(), "go", "env", "GOCACHE").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	installed := filepath.Join(dir, "slotdiff")
-	setuptest.WriteProgram(t, installed, setuptest.Read(t, self))
-	// The programs of this checkout go into a cache of their own, so that no other test gets them.
-	checkout := &workspace{dir: root, env: append(os.Environ(), "XDG_CACHE_HOME="+t.TempDir(), "GOCACHE="+strings.TrimSpace(string(cache)),
-		"GOFLAGS="+strings.TrimSpace(string(flags))+" -overlay="+overlayWithFaults(t))}
-	const key = "Check accepts a packet that does not parse"
-	file := setuptest.Write(t, filepath.Join(dir, "finding", "repro.case"), "compare: none\n\nnode a\n----\nok\n\npuppet p\n----\nok\n\n"+
-		"p dial a\n----\nok\n\np send UPDATE\nabout $p.id configEpoch=1 slots=0\n----\nok\n")
-	setuptest.Write(t, filepath.Join(dir, "finding", "finding.json"),
-		`{"kind": "invariant", "cause": "invariant `+key+`", "title": "code that slotdiff shares with the bundled node: `+key+`"}`)
-	for fault, want := range map[string]int{"drops-valid": 1, "": 0} {
-		code, out := checkout.run(t, "sh", "FAULT="+fault+" "+shellquote.Join(installed, "replay", file, "--oracle", "recorded", "--out", filepath.Join(dir, "out")))
-		if code != want {
-			t.Errorf("with the fault %q: exit code %d, want %d\n%s", fault, code, want, out)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -57,12 +58,23 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "counted": counted},
 	}
 	testscript.Run(t, params)
-	// These wait for time limits, run campaigns, repeat crashes, follow a project through many runs, or have doctor build a hundred clusters.
 	t.Run("slow", func(t *testing.T) {
 		t.Parallel()
-		params.Dir = "testdata/slow"
-		testscript.Run(t, params)
+		testscript.Run(t, rotating(params, "testdata/slow"))
 	})
+}
+
+// rotating returns params for the scripts of a directory, each of which is a rotating test. They wait for time limits, run campaigns, repeat
+// crashes, follow a project through many runs, or have doctor build a hundred clusters.
+func rotating(params testscript.Params, dir string) testscript.Params {
+	setup := params.Setup
+	params.Dir = dir
+	params.Setup = func(env *testscript.Env) error {
+		t := env.T().(testing.TB)
+		longtest.RotateWith(t, filepath.Join(dir, path.Base(t.Name())+".txtar"))
+		return setup(env)
+	}
+	return params
 }
 
 // exits CODE PROGRAM ARG... runs a program and wants this exit code.

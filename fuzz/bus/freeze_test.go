@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -19,6 +20,7 @@ import (
 
 // The node answers again by the time that its health is checked, and no rerun shows the freeze.
 func TestFreezeBeyondTheLimitDoesNotPass(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	node := oracletest.Bundled(t)
 	const inProbe, inEpisode = "MEET", "*4\r\n$7\r\nCLUSTER\r\n$4\r\nMEET" // the probe also names a bus port

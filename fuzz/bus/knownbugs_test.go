@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
@@ -33,6 +34,7 @@ func twoBuilds(t *testing.T, reference, target oracle.Driver) *Engine {
 
 // A known bug comes with the reference's result, because a short campaign has no time for a second run.
 func TestKnownBugIsInheritedOnlyIfBothBuildsShowIt(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	redis, node := oracletest.Redis(t), oracletest.Bundled(t)
 	for name, kind := range map[string]cause.Kind{"own-master": causekey.TargetHang, "wide-extension": causekey.TargetCrash, "hostname-control": cause.Invariant} {

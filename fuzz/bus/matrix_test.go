@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/step/packetmatrix"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -139,6 +140,7 @@ func acceptsMissingExtension(_ oracle.Node, _ oracle.NodeSpec, b []byte) []byte 
 
 // Two builds must answer the unsafe packets alike, unless the reference shows that it reads beyond them.
 func TestUndefinedPacketsAreComparedUnlessTheReferenceVaries(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	varying := func() slip {
 		var turn atomic.Int32

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
@@ -16,6 +17,7 @@ import (
 // No run of the case shows the wrong packet. Between two builds it is then rare, so a bug that shows in one packet of a campaign is missed. It does
 // not pass if the lane has shown it again, or if a later episode does.
 func TestWrongPacketThatItsCaseDoesNotShow(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	const directive = "cluster-announce-tls-port" // the PONG has it
 	d := oracletest.Redis(t)

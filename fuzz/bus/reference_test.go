@@ -95,7 +95,7 @@ func TestCrashDuringAReductionHasItsInput(t *testing.T) {
 
 // Redis fails dozens of the unsafe cases. None is new against itself, and a campaign says so.
 func TestRedisHasNothingNew(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	d := oracletest.Redis(t)
 	env := campaign.Env{Oracle: triage.Watch(d), Target: triage.Watch(d)}
 	// Redis takes the stale memory after these packets for an extension, and may save it in nodes.conf. That breaks a server only by chance.

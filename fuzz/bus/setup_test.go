@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
@@ -33,6 +34,7 @@ func refuseAfterReset(t *testing.T, ln *lane, side int) {
 }
 
 func TestJudgeRulesOnAFailedHandshake(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	for name, tc := range map[string]struct {

@@ -148,7 +148,7 @@ func TestStallBehindABlockingCommand(t *testing.T) {
 
 // A stall behind a blocking command is noise if the reference has it in a later replay, even though the target had it in the first ones.
 func TestStallThatTheReferenceHasLater(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	for name, referenceStalls := range map[string]bool{"both": true, "target": false} {
@@ -261,8 +261,8 @@ func TestSteeringFindsTheTrigger(t *testing.T) {
 
 // Valkey counts the bytes of the bus in CLUSTER INFO, and changes the owner of a slot when a puppet answers its timer.
 func TestValkeyAgreesWithItself(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
-	longtest.Slow(t)
 	d := oracletest.Server(t, "valkey", "9")
 	e := newEngine(t, Options{Oracle: d, Target: d, Commands: 20_000, ShrinkBudget: -1})
 	for _, c := range episodes(t, e, 1, 2, 3, 4, 5, 6) {

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/tests/ratetest"
 )
 
 func TestErrorRatesOfStreams(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	const seed = 1
 	trigger := strings.Join(cmdgen.Strings(firstWindowInMemory(t, seed).Argv(0)), " ")

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
@@ -31,6 +32,7 @@ func refusing(d oracle.Driver, always bool) oracle.Driver {
 
 // A refusal costs its episode, and the campaign goes on.
 func TestJudgeRulesOnARefusedSetUp(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	for name, tc := range map[string]struct {

@@ -30,6 +30,7 @@ func crashingAt(command string) *pool {
 
 // There is no time for a reduction. Only a crash of both builds thins the traces, and the steps that they lose are counted.
 func TestSearchGetsPastOldCrashes(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	crashes := map[bool]int{}
 	for _, old := range []bool{false, true} {

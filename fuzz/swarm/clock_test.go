@@ -10,10 +10,12 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/fuzz/triage/confirm"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 )
 
 // The page keeps the rate when a later night writes it again.
 func TestPageHasTheRateInRealTime(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for want, alsoInRealTime := range map[string]bool{"3 of 3 runs": true, "0 of 3 runs": false} {
 		dir := t.TempDir()

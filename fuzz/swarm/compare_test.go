@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -81,6 +82,7 @@ func TestDifferentDataNamesTheKeyAndBothValues(t *testing.T) {
 }
 
 func TestAcceptedChangeStaysAcceptedAndHidesNoOther(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	others := maps.Clone(changes)
 	others["data: the value of a string after SETNX"] = map[string]patch{"SETNX": appending("?")}
@@ -112,6 +114,7 @@ func TestChangeBehindAnAcceptedReplyIsCounted(t *testing.T) {
 
 // The second is what the law misses: a wrong answer where the reference's varies.
 func TestWhatVariesOnTheReferenceIsNotCompared(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for _, patches := range []map[string]patch{nil, {"SPOP": func(c call) string { return fmt.Sprint(":", 2+c.IntN(2)) }}} {
 		if v := compareAll(t, patches, nil, shuffled(3, 400)...); v.causes() != "" || v.facts[outcome.Unstable] < 400 {
@@ -177,6 +180,7 @@ func runEpisodes(ctx context.Context, t *testing.T, s *Series, n uint64, atOnce 
 }
 
 func TestGateFollowsFromItsSeed(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	run := func(first, n uint64, atOnce int) (*campaign.Summary, string) {
 		sum, next := runSeries(t.Context(), t, gateOf(new(store), &store{patches: map[string]patch{"SET": appending("!")}}, nil), first, n, atOnce)

@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
@@ -119,6 +120,7 @@ func runCampaign(t *testing.T, e *Engine, failFlaky bool, changes ...func(*campa
 func fewEpisodes(o *campaign.Options) { o.Execs = fuzztest.Scale(30, 100) }
 
 func TestWhoIsBlamed(t *testing.T) {
+	longtest.Slow(t)
 	on := func(v *record.Violation) model { return failsOn(v, "ZADD", "ZREM") }
 	for name, row := range map[string]struct {
 		reference, target    model

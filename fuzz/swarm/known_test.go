@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
@@ -55,6 +56,7 @@ func wantNight(t *testing.T, sum *campaign.Summary, headline string, exit int) {
 }
 
 func TestTwoBugsWithOneSymptom(t *testing.T) {
+	longtest.Slow(t)
 	for _, symptom := range []*record.Violation{{Check: record.Crash, Cause: "exit status 1"}, differs} {
 		t.Run(string(symptom.Check), func(t *testing.T) {
 			t.Parallel()
@@ -221,6 +223,7 @@ func TestReductionStartsFromTheEvidence(t *testing.T) {
 
 // Both builds have a bug of the table. It is named, and no drawn trace gets a trial for it.
 func TestBugOfTheTableIsNotInvestigated(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	consumers := &record.Violation{Check: record.Replicas, Cause: "a replica differs from its master in the consumers of a stream"}
 	bug := failsOn(consumers, "XAUTOCLAIM")

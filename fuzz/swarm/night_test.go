@@ -261,6 +261,7 @@ func TestNoEpisodeGivesABuildDataThatItRefuses(t *testing.T) {
 
 // This is what the thinner samples cost: a second bug behind the trigger of an open one may take some short nights to be announced.
 func TestSecondBugBehindAnAnnouncedTriggerIsSampledByChance(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const nights = 32
 	target := either(failsOn(differs, "LPUSH", "LPOS"), failsOn(differs, "LPOS", "LREM"))

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
@@ -39,6 +40,7 @@ func stallingEngine(reference, target model, twoBuilds bool) *Engine {
 }
 
 func TestWhoseStallCounts(t *testing.T) {
+	longtest.Slow(t)
 	onZADD := failsOn(stalls, "ZADD")
 	for name, row := range map[string]struct {
 		reference, target model
@@ -95,6 +97,7 @@ func TestStallHidesNoFailureOfRealTime(t *testing.T) {
 }
 
 func TestStallIsSavedAndAcceptedByItsTrigger(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "baseline.txt")
 	setuptest.Write(t, file, "")

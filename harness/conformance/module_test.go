@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/tests/casetest"
 )
@@ -41,6 +42,7 @@ func TestWrong(t *testing.T) {
 
 // The programs of docs/reference/library.md work in another module, against its own server.
 func TestOtherModule(t *testing.T) {
+	longtest.RotateWith(t, "module_test.go", "../../docs/reference/library.md")
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

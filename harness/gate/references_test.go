@@ -34,7 +34,7 @@ func runOn(t *testing.T, reference, target string, o gate.Options, cases []*scen
 
 // Each case of the fixes profile fails on the servers that the table lists for its bug, and passes on those that have the fix.
 func TestFixesProfile(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	cases, err := bugs.FixCases()
 	if err != nil {
@@ -62,7 +62,7 @@ func TestFixesProfile(t *testing.T) {
 // Valkey under each way of naming its own answers. The cases show a command that it lacks, a crash, a bug of its own, a bug of Redis, a
 // plain difference, and a feature that it lacks although no command of the case is refused.
 func TestValkeyAgainstItsAnswers(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	oracletest.Release(t, "valkey", "9.1")
 	names := []string{

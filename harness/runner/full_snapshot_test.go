@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -176,6 +177,7 @@ func TestFinalSnapshot(t *testing.T) {
 // The target always shows a state that the reference shows at one start only. The retry asks the reference often enough to see it, and
 // excuses that very state and no other. The excuse is a known limit: a state that has only become more frequent does not fail the run.
 func TestRareStateOfTheReference(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	const rareStart = 24

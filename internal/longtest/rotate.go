@@ -38,15 +38,15 @@ func Rotate(t testing.TB) {
 	RotateWith(t, filepath.Base(caller)) // a test runs in the directory of its source, whose path -trimpath removes
 }
 
-// RotateWith is [Rotate] for a test that is written in another file than its caller, such as a script.
-func RotateWith(t testing.TB, file string) {
+// RotateWith is [Rotate] for a test that is written in other files than its caller, such as a script or a page of the manual.
+func RotateWith(t testing.TB, files ...string) {
 	t.Helper()
 	Slow(t)
 	chosen, err := parseSelection(os.Getenv(sixthVariable), os.Getenv(changedVariable))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !chosen.has(t.Name(), file) && !hasAdmittedParent(t.Name()) {
+	if !chosen.has(t.Name(), files) && !hasAdmittedParent(t.Name()) {
 		t.Skipf("a rotating test: run it with %s=%d, or without that variable", sixthVariable, sixthOf(t.Name()))
 	}
 	admitted.Store(t.Name(), true)
@@ -89,10 +89,14 @@ func parseSelection(sixth, changed string) (selection, error) {
 	return s, nil
 }
 
-func (s selection) has(test, file string) bool {
+func (s selection) has(test string, files []string) bool {
 	if s.all || s.sixth == sixthOf(test) {
 		return true
 	}
+	return slices.ContainsFunc(files, s.hasChanged)
+}
+
+func (s selection) hasChanged(file string) bool {
 	return slices.ContainsFunc(s.changed, func(changed string) bool { return sameFile(changed, file) })
 }
 

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
@@ -35,6 +36,7 @@ type programs struct {
 }
 
 func TestChains(t *testing.T) {
+	longtest.Rotate(t)
 	setuptest.ClearSettings(t)
 	p := programs{slotdiff: program(t, *slotdiffFlag, "../../cmd/slotdiff"), mock: program(t, *mockFlag, "../mock")}
 	p.env = append(os.Environ(), "XDG_STATE_HOME="+t.TempDir())

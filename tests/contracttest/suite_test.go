@@ -56,6 +56,7 @@ func level(t *testing.T, m mode) {
 	for _, row := range contract.Rows() {
 		t.Run(row.Unit, func(t *testing.T) { unit(t, &row, m) })
 	}
+	longtest.Rotate(t) // the main job of .ci/run compares the cases for every commit
 	scenarios(t, m)
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 )
 
 // This file runs the tests that excuses.txt describes: one run for each line, kind of reference and injected fault.
@@ -27,27 +28,39 @@ type Result struct {
 // the outcome of another engine needs a row of its own.
 func Cross[Scene any](t *testing.T, engine Engine, scenes map[string]Scene, run func(*testing.T, Scene, refkind.Kind, Fault) Result) {
 	t.Helper()
-	unused := maps.Clone(scenes)
+	byScene := map[string][]Row{}
 	for _, row := range Rows() {
-		if row.Engine != engine {
-			continue
-		}
-		scene, ok := scenes[row.Scene]
-		if !ok {
-			t.Fatalf("the scene %q is missing", row.Scene)
-		}
-		delete(unused, row.Scene)
-		for _, kind := range row.References {
-			t.Run(row.Scene+"/"+kind.String(), func(t *testing.T) {
-				t.Parallel()
-				row.check(t, kind, func(t *testing.T, f Fault) Result { return run(t, scene, kind, f) })
-			})
+		if row.Engine == engine {
+			byScene[row.Scene] = append(byScene[row.Scene], row)
 		}
 	}
-	if len(unused) > 0 {
-		t.Errorf("scenes without a row in excuses.txt: %v", slices.Sorted(maps.Keys(unused)))
+	named, known := slices.Sorted(maps.Keys(byScene)), slices.Sorted(maps.Keys(scenes))
+	if !slices.Equal(named, known) {
+		t.Fatalf("excuses.txt names the scenes\n%v\nbut the test has\n%v", named, known)
+	}
+	for _, name := range named {
+		t.Run(name, func(t *testing.T) {
+			if engine.needsServers() {
+				longtest.RotateWith(t, sources...) // by scene, because the rows of one share their runs
+			}
+			t.Parallel()
+			for _, row := range byScene[name] {
+				for _, kind := range row.References {
+					t.Run(kind.String(), func(t *testing.T) {
+						t.Parallel()
+						row.check(t, kind, func(t *testing.T, f Fault) Result { return run(t, scenes[name], kind, f) })
+					})
+				}
+			}
+		})
 	}
 }
+
+// sources are the files that define a scene, as seen from the directory of an engine's test.
+var sources = []string{"excuses_test.go", "../../tests/excusetest/excuses.txt"}
+
+// needsServers reports whether an engine's scenes start processes. They take a hundred times as long as those in memory, for the same judge.
+func (e Engine) needsServers() bool { return e == Cluster || e == Bus || e == Redis }
 
 func (row Row) check(t *testing.T, kind refkind.Kind, run func(*testing.T, Fault) Result) {
 	t.Helper()

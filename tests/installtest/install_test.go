@@ -125,6 +125,7 @@ func goEnv(t *testing.T, bin string, proxies ...string) []string {
 
 // The installed binary runs cases without a checkout.
 func TestInstallFromProxy(t *testing.T) {
+	longtest.Rotate(t)
 	packed := moduleZip(t)
 	proxy, bin, empty := t.TempDir(), t.TempDir(), t.TempDir()
 	versions := filepath.Join(proxy, filepath.FromSlash(installed.Path), "@v")

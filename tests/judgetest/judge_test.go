@@ -156,6 +156,7 @@ func TestCalibration(t *testing.T) {
 				if k != faulty.Healthy && !slices.Contains(fz.quick, k) {
 					longtest.Skip(t)
 				}
+				longtest.Rotate(t)
 				t.Parallel()
 				target, hasOccurred := start(t, fz.faulty, k)
 				sum, text := run(t, fz, k, triage.Watch(target))

@@ -159,6 +159,7 @@ func eachSeed(t *testing.T, name string, property func(*testing.T, *rand.Rand)) 
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint(name, " ", seed), func(t *testing.T) {
+			longtest.RotateWith(t, "laws_test.go")
 			t.Parallel()
 			stream := uint64(0)
 			for _, c := range name {

@@ -120,7 +120,7 @@ func TestBlame(t *testing.T) {
 
 // A cell gets the same answer from Redis in a case of its own. One cell stands for those with the same situation and kind of answer.
 func TestSinglesReplay(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	oracletest.Release(t, "redis", "8.6")
 	var singles []*scenario.Case

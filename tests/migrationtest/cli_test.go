@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/slot"
@@ -30,6 +31,9 @@ func TestRedisCLI(t *testing.T) {
 		{"Both", [5]func(testing.TB) oracle.Driver{ours, redis, ours, redis, ours}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
+			if test.name != "Ours" {
+				longtest.Rotate(t)
+			}
 			t.Parallel()
 			var n []*server
 			for i, driver := range test.nodes {
