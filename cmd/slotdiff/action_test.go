@@ -55,7 +55,7 @@ func TestActionDownloadsGoIfThatOfTheJobIsTooOld(t *testing.T) {
 
 // A job builds slotdiff unless an earlier one has built the same source for the same platform. That the earlier gate has failed does not matter.
 func TestActionCachesTheProgram(t *testing.T) {
-	longtest.Slow(t)
+	longtest.RotateWith(t, "action_test.go", "../../action.yml")
 	t.Parallel()
 	cache := map[string][]byte{}
 	for _, tc := range []struct {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
@@ -38,6 +39,7 @@ func TestGateComparesTheAnswersOfTheSwarm(t *testing.T) {
 }
 
 func TestRepliesAreComparedHoweverTheyAreSent(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withOtherDefaults(t, "--hash-max-listpack-entries 0 --notify-keyspace-events K$")
 	const encoding = `OBJECT ENCODING: "hashtable", not "listpack"`
@@ -55,6 +57,7 @@ func TestRepliesAreComparedHoweverTheyAreSent(t *testing.T) {
 
 // WAIT returns early, so the write behind it runs early, and another client sees that.
 func TestEarlyWakeUpIsFiledUnderItsCommand(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	const effects = "\nmaster/c1 do SET {b}k x\nmaster/c2 do INCR {b}k\n"
 	for name, c := range map[string]struct{ acked, steps string }{
@@ -77,6 +80,7 @@ func TestEarlyWakeUpIsFiledUnderItsCommand(t *testing.T) {
 
 // The search gets no time unless forty seconds are left.
 func TestRestOfAGateHasOnlyEpisodes(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withOtherDefaults(t, "")
 	const gate = "run bus/ping_count_without_entries --swarm-episodes 2 --clock virtual" + changedBuilds

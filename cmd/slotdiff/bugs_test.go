@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -42,6 +43,7 @@ func TestFindingNamesItsRowAndShowsItsSteps(t *testing.T) {
 }
 
 func TestBaselineAcceptsATriggerAndNoSymptom(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	const symptom = "ok case=fuzz | invariant swarm replicas: a replica differs from its master in the "
 	w := plainWorkspace(t)

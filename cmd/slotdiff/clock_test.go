@@ -11,6 +11,7 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -51,6 +52,7 @@ func writePreloaded(t *testing.T, dir, name, variables string) {
 
 // The trigger is in the trace of the probe. A replay of that trace runs the whole probe, and no search.
 func TestCrashInTheProbeOfTheClockDoesNotPass(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withRedis(t)
 	setuptest.Write(t, filepath.Join(dir, "probe.trace"), string(setuptest.Read(t, "../../fuzz/swarm/drive/probe.trace")))
@@ -64,6 +66,7 @@ func TestCrashInTheProbeOfTheClockDoesNotPass(t *testing.T) {
 
 // The fault has the file and the text of the assertion that Redis fails on the first trace.
 func TestAssertionWithAnotherStackIsANewBug(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withRedis(t)
 	writeFaulty(t, dir, "FAULT=assert TRIGGER=LOLWUT")
@@ -75,6 +78,7 @@ func TestAssertionWithAnotherStackIsANewBug(t *testing.T) {
 }
 
 func TestBisectTakesWhatOnlyTwoBuildsShow(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withRedis(t)
 	setuptest.WriteProgram(t, filepath.Join(dir, "changed"), "#!/bin/sh\nexec "+filepath.Join(dir, "redis")+` "$@" --hash-max-listpack-entries 0`)
@@ -99,6 +103,7 @@ func TestBisectTakesWhatOnlyTwoBuildsShow(t *testing.T) {
 
 // The field's timer runs out during forty waits that have nothing to do with it.
 func TestReductionKeepsTheTimeThatATimerNeeds(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withRedis(t)
 	const head = "swarm 1\nnodes master\nstart appendonly yes\nclock virtual seed 7\n\n" +
@@ -112,6 +117,7 @@ func TestReductionKeepsTheTimeThatATimerNeeds(t *testing.T) {
 }
 
 func TestResultSaysWhyTimeIsReal(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withRedis(t)
 	setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do PING\n")

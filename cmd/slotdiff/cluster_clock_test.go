@@ -8,11 +8,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // Without a reference, a crash in a storm is reduced, rated in real time and filed. Its folder replays at the first run.
 func TestFindingOfAClusterInVirtualTime(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withRedis(t)
 	writeFaulty(t, dir, "TRIGGER=TAKEOVER FAULT=assert")

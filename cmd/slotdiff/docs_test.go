@@ -97,8 +97,12 @@ func TestExamplesOfPages(t *testing.T) {
 			continue
 		}
 		t.Run(filepath.Base(page), func(t *testing.T) {
+			isGuide := filepath.Base(filepath.Dir(page)) == "guides"
+			if isGuide { // a guide runs whole gates and campaigns
+				longtest.RotateWith(t, "docs_test.go", page)
+			}
 			t.Parallel()
-			inEmptyFolder, tmp := filepath.Base(filepath.Dir(page)) == "guides" || page == verdictsPage, t.TempDir()+"/"
+			inEmptyFolder, tmp := isGuide || page == verdictsPage, t.TempDir()+"/"
 			for _, ex := range examples {
 				if strings.Contains(ex.cmd, " process") {
 					oracletest.Redis(t) // or the test is skipped

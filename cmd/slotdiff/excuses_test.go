@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/tests/excusetest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -172,6 +173,7 @@ func (s excuseScene) result(t *testing.T, dir, line string) excusetest.Result {
 
 // The length of the value depends on the seed, so the reference differs from itself by more than the target is off.
 func TestWrongAnswerThatVariesWithTheSeed(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, mustRun := withRedis(t)
 	for extra, name := range []string{"old", "new"} {

@@ -115,7 +115,7 @@ func TestTurnsPublishNoShippedCrash(t *testing.T) {
 
 // The report comes up only on the swarm's own nodes, behind an old one.
 func TestOldReportHidesNoNewOneFromTheSwarm(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	const report = `case $1 in */master*) echo '%[1]s.c:7:3: runtime error: signed integer overflow' >&2;; esac;`
 	sound, w := buildMock(t)(faulty.Server{}), plainWorkspace(t)
@@ -128,7 +128,7 @@ func TestOldReportHidesNoNewOneFromTheSwarm(t *testing.T) {
 }
 
 func TestWhatARunWithholds(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	spec := buildMock(t)
 	sound, crashing := spec(faulty.Server{}), spec(faulty.Server{Crashes: "STRLEN"})
@@ -182,7 +182,7 @@ func TestWhichRunsHaveTheSwarm(t *testing.T) {
 
 // Only a line of its own keeps a crash in a probe from failing the run, which then says so.
 func TestCrashInAProbeWithABaseline(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	sound, w := buildMock(t)(faulty.Server{}), publicWorkspace(t)
 	target := failing(t, sound, inProbe, "")

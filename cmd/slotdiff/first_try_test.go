@@ -83,7 +83,7 @@ func TestServerWithAHook(t *testing.T) {
 }
 
 func TestWhoLeavesACheckOut(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	spec, w := buildMock(t), plainWorkspace(t)
 	sound, refusing := spec(faulty.Server{}), spec(faulty.Server{Missing: []string{"DEBUG RELOAD"}})
@@ -115,7 +115,7 @@ func TestRefusalIsNoListing(t *testing.T) {
 }
 
 func TestGatePassesAfterItsUpdate(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	mock := setuptest.Build(t, t.TempDir(), "../../tests/mock")
 	const text = "node a\n----\nok\n\na ECHO trigger\n----\n-MOVED 866 a.example:1\n\na ECHO b\n----\n\"b\"\n"
@@ -140,7 +140,7 @@ func TestGatePassesAfterItsUpdate(t *testing.T) {
 }
 
 func TestReferenceThatFailsAProbeEndsNoCampaign(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	server := buildMock(t)(faulty.Server{Crashes: "CONFIG", OwnBus: true})
 	plainWorkspace(t).wantRun(t, 0, twoBuilds("fuzz --fuzzers swarm,commands --execs 1 --parallel 1", server, server), `^  commands +left out: oracle: CONFIG`)
@@ -148,7 +148,7 @@ func TestReferenceThatFailsAProbeEndsNoCampaign(t *testing.T) {
 
 // The checks of fuzz commands do without a query that ends the server, or each trial of its probe would need new servers.
 func TestCommandsOnAServerThatCrashesOnAQuery(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	server := buildMock(t)(faulty.Server{Crashes: "DBSIZE"})
 	plainWorkspace(t).wantRun(t, 0, twoBuilds("fuzz commands -v --batch 200 --execs 1 --max-time 2m", server, server), ` 1 episodes`, `^inherited`)

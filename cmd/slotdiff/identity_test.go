@@ -7,11 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // Redis 8.6.3 has these bugs, and the table has a row for each.
 func TestRowOfTheTableDecidesWhichBugItIs(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	const (
 		replicated = "nodes master replica\nclock virtual seed 1\nc do XGROUP CREATE {b}s g 0 MKSTREAM\n"

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -33,6 +34,7 @@ func withEngine(t *testing.T, e *enginetest.Engine, config string, args ...strin
 }
 
 func TestOfficialImageBlamesNobody(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	const image = "container:" + oracle.BaselineImage
 	source := "cmd:" + shellquote.Join(oracletest.Binary(t).Argv...)

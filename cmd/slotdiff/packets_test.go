@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 )
 
 // firstPackets has one episode, with the first unsafe case and the first leg of the tour.
@@ -16,6 +17,7 @@ const firstPackets = "run cluster/keyslot --bus-episodes 1000 --shard 1/1000"
 
 // Redis fails the unsafe case. The search gets no time unless forty seconds are left.
 func TestRestOfAGateHasThePackets(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withOtherDefaults(t, "")
 	const gate, omit = firstPackets + changedBuilds, evidence.ShippedVariable + "=omit"

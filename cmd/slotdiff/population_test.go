@@ -207,7 +207,7 @@ func (y young) hasWhatDoctorSays(t *testing.T) {
 
 // These shapes are too rare among the seeds that CI runs.
 func TestYoungShapes(t *testing.T) {
-	longtest.Slow(t)
+	longtest.Rotate(t)
 	t.Parallel()
 	spec := buildMock(t)
 	shared := faulty.Server{SharedMulti: true, Missing: []string{"EVAL", "ACL"}, Stubs: []string{"DEBUG", "FUNCTION"}}

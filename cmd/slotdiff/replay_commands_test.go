@@ -208,6 +208,7 @@ func (b builds) replay(t *testing.T, all []printed) {
 
 // The input of a finding may also show a difference that the campaign's baseline accepts. The mended target still has that one.
 func TestReplayCommandsRepeatTheBaseline(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	oracletest.Release(t, "redis", "8.6.3")
 	w := plainWorkspace(t, "BUILD=faulty")
@@ -258,6 +259,7 @@ func shortened(command string) string {
 
 // The pages of earlier releases name no reference. One that has the bug too excuses it only with --new.
 func TestReplayFailsIfTheReferenceHasTheBugToo(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withRedis(t)
 	writeFaulty(t, dir, "FAULT=assert TRIGGER=IMPORTING")
@@ -278,6 +280,7 @@ func TestReplayFailsIfTheReferenceHasTheBugToo(t *testing.T) {
 
 // A bug that has reproduced fails the report, even if none of the report's own runs shows it.
 func TestReplayReportsABugThatStrikesOnce(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withRedis(t)
 	writeFaulty(t, dir, "FAULT=assert TRIGGER=IMPORTING")
@@ -290,6 +293,7 @@ func TestReplayReportsABugThatStrikesOnce(t *testing.T) {
 
 // A campaign with --fail-fast may save a finding before the reference has run its case. The steps then have no answers.
 func TestReplayCommandsOfAFindingWithoutAnswers(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	oracletest.Release(t, "redis", "8.6.3")
 	flawedNode := "exec " + setuptest.Build(t, t.TempDir(), "../../tests/mock") + " flawed "

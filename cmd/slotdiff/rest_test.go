@@ -7,11 +7,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // Two builds with TLS gain the cases about it, which the rest of a stopped shard takes from the first part.
 func TestRestOfAShardWithGainedCasesMergesWithIt(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	_, run := withRedis(t)
 	const shard = "run --new --oracle cmd:./redis --target cmd:./redis --swarm-episodes 0 --bus-episodes 0 --shard 1000/1000"

@@ -8,10 +8,12 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 func TestClusterKeepsAHangThatCameOnce(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, run := withRedis(t)
 	writeFaulty(t, dir, "ONLY_VIRTUAL=1 TRIGGER=FAILOVER FAULT=loop "+shellquote.Join("ONCE="+filepath.Join(dir, "struck")))
@@ -20,6 +22,7 @@ func TestClusterKeepsAHangThatCameOnce(t *testing.T) {
 }
 
 func TestClusterBlamesATargetThatAloneStallsInTheProbe(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	for _, fault := range []string{"loop", "hang"} {
 		t.Run(fault, func(t *testing.T) {
@@ -33,6 +36,7 @@ func TestClusterBlamesATargetThatAloneStallsInTheProbe(t *testing.T) {
 
 // A loop is a bug. Any other stall may be the library's, so it passes, but its trace is kept too.
 func TestNightKeepsTheTraceOfAStall(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	for fault, want := range map[string]struct {
 		exit         int

@@ -14,6 +14,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -51,6 +52,7 @@ func TestCompleteRunHasTheTLSCases(t *testing.T) {
 
 // What starts on the reference and not on the target is a change. The first shard has a case about TLS, and the last has none.
 func TestOnlyTheReferenceNarrowsARun(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	for want, tc := range map[string]struct{ directive, ends, shard string }{
 		"in a start with TLS":                 {"tls-port", "kill -SEGV $$", "1000/1000"},
@@ -69,6 +71,7 @@ func TestOnlyTheReferenceNarrowsARun(t *testing.T) {
 
 // The old replica panics on what the new master sends. That is a change, but the crash is the released server's.
 func TestCrashOfTheReferenceInAMixedCluster(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	w := publicWorkspace(t)
 	w.write(t, "mixed.trace", "swarm 1\nnodes master replica\nreference replica\nmaster/c do APPEND {b}k v\n")
@@ -130,6 +133,7 @@ func TestPreload(t *testing.T) {
 
 // The sheet has five steps, and preload is the sixth.
 func TestOldBaselineGetsTheUsedState(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, redis := t.TempDir(), redisWith(t, "", "")
 	setuptest.Write(t, filepath.Join(dir, "known.txt"), "format 5\n")
@@ -141,6 +145,7 @@ func TestOldBaselineGetsTheUsedState(t *testing.T) {
 
 // The new build rewrites its configuration with a directive that the old one refuses.
 func TestBrokenDowngradeCanBeAccepted(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	dir, old, next := t.TempDir(), redisWith(t, `! grep -q slowlog-max-len "$1" || exit 1`, ""), redisWith(t, "", "--slowlog-max-len 77")
 	steps := []string{"node a", "a CONFIG REWRITE", "restart a make=other keep=files", "a PING", ""}
