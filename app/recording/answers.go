@@ -96,7 +96,8 @@ func (j *Job) verify(ctx context.Context, set *witness.Set, files []*scenario.Ca
 		}
 	}
 	laid = slices.Repeat(laid, max(0, j.Times-2))
-	results := runner.RunForRecording(ctx, laid, runner.Config{Target: j.Redis, Seed: j.Seed, Mode: verdict.Strict}, j.parallel())
+	cfg := runner.Config{Target: j.Redis, Seed: j.Seed, VariesSeed: true, Mode: verdict.Strict}
+	results := runner.RunForRecording(ctx, laid, cfg, j.parallel())
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -74,7 +74,7 @@ type variation struct {
 }
 
 func (opt Options) config() runner.Config {
-	return runner.Config{Oracle: opt.Redis, Seed: opt.Seed, Mode: "strict", SkipEnd: true}
+	return runner.Config{Oracle: opt.Redis, Seed: opt.Seed, VariesSeed: true, Mode: "strict", SkipEnd: true}
 }
 
 // compare repeats the recorded case c, and returns the steps that were not always answered as recorded. written is the case as the user wrote it. Some

@@ -110,6 +110,7 @@ func (r *opened) caseSettings(out report.Printer, finished func(*verdict.Result)
 		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out, isQuiet), Finished: finished,
 		Counting: func(cases int) { counters.Store(int64(cases)) },
 	}
+	settings.VariesSeed = r.Servers.Control && r.Times > 1
 	if r.suite.ReferenceKind() == refkind.OtherBuild {
 		settings.Extend, settings.Prepare = vocabulary.ExtendForTwoBuilds, vocabulary.Prepare
 	}

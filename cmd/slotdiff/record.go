@@ -83,7 +83,7 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 		},
 	}
 	cmd.Flags().StringVar(&server, "oracle", "auto", "the server to record from")
-	cmd.Flags().Uint64Var(&job.Seed, "seed", 1, "seed for the node ids of scripted peers")
+	cmd.Flags().Uint64Var(&job.Seed, "seed", 1, "seed for the ids of nodes and scripted peers")
 	cmd.Flags().IntVar(&job.Parallel, "parallel", 0, "cases to record in parallel; 0 picks a number for the machine and the servers")
 	cmd.Flags().IntVar(&job.Times, "times", 5, "runs that must give the same answers")
 	cmd.Flags().BoolVar(&job.Mask, "mask", false, "write <number> or <any> in place of what varies")

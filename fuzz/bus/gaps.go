@@ -22,6 +22,8 @@ import (
 // gaps are the features of episodes that the target lacks. The zero value is a server that has everything.
 type gaps struct {
 	feature.Server
+	// reference is what the probe has found out about the oracle, which it examines only if that is another build.
+	reference feature.Server
 	// commands has the names of unknown commands, such as "CLUSTER RESET".
 	commands map[string]bool
 	// uncounted is set if CLUSTER INFO does not count received packets. Then nothing can fence a link that the node dialed.
@@ -182,11 +184,6 @@ func (g *gaps) incomparable() string {
 		return "it starts with all slots and loads no nodes.conf"
 	}
 	return ""
-}
-
-// emptyConf is the nodes.conf of a node that knows only itself, for a server that takes all slots without one.
-func emptyConf() string {
-	return strings.Repeat("a", len(busgen.NodeID)) + " :0@0 myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n"
 }
 
 // notes say what is left out because of the gaps.

@@ -3,8 +3,6 @@
 package bus
 
 import (
-	"context"
-	"errors"
 	"strings"
 	"testing"
 
@@ -15,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
-	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
@@ -54,30 +51,10 @@ func TestMissingCommandsAreLeftOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Gossip can make the node drop a link, which its next cron tick reopens. The view at the end may see the sides on different ticks.
-	res := runner.Run(t.Context(), c, runner.Config{Oracle: withLaneID(redis), Target: withLaneID(target), Explore: true, Probed: env.Probed()})
+	res := runner.Run(t.Context(), c, runner.Config{Oracle: redis, Target: target, Explore: true, Probed: env.Probed()})
 	if res.Verdict != verdict.Pass && !differsInLinkState(res) {
 		t.Errorf("as a case: %s: %s", res.Verdict, res.Cause)
 	}
-}
-
-// withLaneID returns a driver that starts nodes until one has an ID that a lane accepts. A case takes any ID. A node whose ID sorts below a
-// puppet's takes a new epoch after their collision, and the node on the other side does not.
-func withLaneID(d oracle.Driver) oracle.Driver {
-	return fuzztest.StartWith(d, func(ctx context.Context, spec oracle.NodeSpec, _ int) (oracle.Node, error) {
-		for {
-			n, err := d.Start(ctx, spec)
-			if err != nil || spec.Files["nodes.conf"] != nil { // the check of a restart brings its ID
-				return n, err
-			}
-			conf, err := n.ReadFile("nodes.conf") // a new node's begins with its ID
-			if err == nil && sortsLikeNodeID(conf) {
-				return n, nil
-			}
-			if err := errors.Join(err, n.Stop()); err != nil {
-				return nil, err
-			}
-		}
-	})
 }
 
 // differsInLinkState reports whether a run ended at a view of the nodes that differs only in which links are connected.

@@ -79,6 +79,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	e.gaps.reference = env.Reference
 	e.gaps.tls, e.gaps.dial = transport.In(ctx), transport.DialerIn(ctx)
 	if why := e.gaps.incomparable(); compares && why != "" {
 		compares, e.notes = false, []string{"nothing is compared, and the target only has to survive: " + why}

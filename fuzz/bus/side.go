@@ -32,6 +32,8 @@ type side struct {
 	node   oracle.Node
 	client *client.Conn
 	sub    subscriber
+	// launches counts the nodes so far. It seeds their IDs, which must differ so that a link of an earlier node is not taken for a new one.
+	launches uint64
 	// watchdog watches the node during an episode. It is nil for a node that has had none.
 	watchdog *client.Watchdog
 	busgen.Bindings
@@ -83,14 +85,23 @@ func (s *side) directives() [][2]string {
 	return s.gaps.sharedDirectives()
 }
 
+// nodeName is the name of the node under test in a case.
+const nodeName = "a"
+
+// server returns what is known of the side's server.
+func (s *side) server() *feature.Server {
+	if s.name == sideNames[0] {
+		return &s.gaps.reference
+	}
+	return &s.gaps.Server
+}
+
 // launch starts a new node and connects to it.
 func (s *side) launch(ctx context.Context, name string) error {
 	s.stop()
 	spec := oracle.NodeSpec{Name: name, Directives: s.directives()}
-	if s.gaps.StartsFull && !s.gaps.Lacks.Has(feature.NodesConf) && s.driver.Capabilities().Has(oracle.CapFiles) {
-		spec.Files = map[string][]byte{"nodes.conf": []byte(emptyConf())}
-	}
-	n, err := s.driver.Start(ctx, spec)
+	s.launches++
+	n, err := s.driver.Start(ctx, s.server().EmptyWithID(s.driver, spec, feature.NodeID(s.launches, nodeName)))
 	if err != nil {
 		return err
 	}
@@ -108,22 +119,20 @@ func (s *side) start(ctx context.Context, name string) error {
 	return s.sub.open(ctx, s.node.Addr())
 }
 
-// restart is used instead of reset for a server that cannot be reset. It starts up to eight nodes, until one has an ID that [side.renew] would accept.
+// restart is used instead of reset for a server that cannot be reset. If the server draws its own IDs, it starts up to eight nodes, until one has
+// an ID that [side.renew] would accept.
 func (s *side) restart(ctx context.Context, name string) error {
 	for try := 1; ; try++ {
 		if err := s.start(ctx, name); err != nil {
 			return err
 		}
 		id, err := s.myID()
-		if err != nil || sortsLikeNodeID(id[:]) || try == 8 {
+		if err != nil || feature.SortsInTheMiddle(id) || try == 8 {
 			s.closeLinks(id)
 			return err
 		}
 	}
 }
-
-// sortsLikeNodeID reports whether id has the same position as [busgen.NodeID] among the IDs of episodes.
-func sortsLikeNodeID(id []byte) bool { return '4' <= id[0] && id[0] <= 'e' }
 
 // background returns a context for connections to the node that no cancellation ends.
 func (s *side) background() context.Context {
@@ -280,7 +289,7 @@ var restoreSettings = func() (cmds [][]string) {
 }()
 
 // renew resets the node until its new ID sorts like [busgen.NodeID] among the IDs of the actors and the corpus (1111..., 3333...,
-// ffff...). That order decides which node bumps its epoch after a collision.
+// ffff...). That order decides which node bumps its epoch after a collision. Only a hard reset clears the epochs, and the server then draws the ID.
 func (s *side) renew() error {
 	for {
 		r, err := s.pipeline([]string{"CLUSTER", "RESET", "HARD"}, []string{"CLUSTER", "MYID"})
@@ -291,7 +300,7 @@ func (s *side) renew() error {
 		switch {
 		case r[0].IsError() || len(id) != bus.IDLen:
 			return fmt.Errorf("%s: CLUSTER RESET HARD: %s, then the id is %q", s.name, resp.Text(r[0]), id)
-		case sortsLikeNodeID(id):
+		case feature.SortsInTheMiddle(bus.ID(id)):
 			return nil
 		}
 	}

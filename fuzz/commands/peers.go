@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/topology"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/harness/peer/puppet"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -58,7 +59,7 @@ func (bed *testbed) startCluster(ctx context.Context, s *side, t *cmdgen.Topolog
 	}
 	s.fold = folder{}
 	for _, spec.Name = range append([]string{cmdgen.NodeName}, t.Peers()...) {
-		n, err := s.driver.Start(ctx, spec)
+		n, err := s.driver.Start(ctx, server.WithID(s.driver, spec, puppet.ID(nodeSeed, spec.Name)))
 		if err != nil {
 			return err
 		}

@@ -148,6 +148,8 @@ func (s *Suite) Slowdown() int {
 // Run holds the settings of one call of [Suite.Run].
 type Run struct {
 	Seed uint64
+	// VariesSeed gives each case another of the seeds after Seed.
+	VariesSeed bool
 	// Parallel is how many cases run at once. Zero picks a number for the machine.
 	Parallel int
 	// Prefer selects the cases that begin first, the strongest preference first.
@@ -283,7 +285,7 @@ func withoutCase(f func(*verdict.Result)) func(*scenario.Case, *verdict.Result) 
 func (s *Suite) config(r Run) runner.Config {
 	cfg := runner.Config{
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true, Substitute: s.Substitute,
-		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast, Prefer: r.Prefer,
+		Seed: r.Seed, VariesSeed: r.VariesSeed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast, Prefer: r.Prefer,
 		Causes: s.causesWith(r.Added), Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
 		ReferenceLacks: s.referenceLacks, Snapshot: !s.Baseline.AllowsUnrecorded(), Listed: s.Baseline.ListsAll,
 		ReferenceKind: s.ReferenceKind(),

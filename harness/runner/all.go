@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/harness/runner/suite"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -17,9 +18,13 @@ func RunAll(ctx context.Context, cases []*scenario.Case, options Config, paralle
 	if cfg.Proven == nil {
 		cfg.Proven = new(Proven)
 	}
+	var runs atomic.Uint64
 	runCase := func(ctx context.Context, c *scenario.Case, starts suite.Gate, retry bool) *verdict.Result {
 		own := cfg
 		own.Starts = starts
+		if cfg.VariesSeed {
+			own.Seed += runs.Add(1)
+		}
 		if retry {
 			own.Proven = new(Proven) // the first attempt may have cached the very check that failed
 			own.Reused, own.retry = nil, true

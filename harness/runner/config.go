@@ -24,8 +24,10 @@ type Config struct {
 	Oracle oracle.Driver
 	// Target starts the server under test. It is nil only when recording.
 	Target oracle.Driver
-	// Seed determines the ids of puppets. Equal seeds give equal traffic.
+	// Seed determines the ids of nodes and puppets. Equal seeds give equal traffic.
 	Seed uint64
+	// VariesSeed gives each run of [RunAll] and [Repeat] another of the seeds after Seed. It shows which answers depend on the order of ids.
+	VariesSeed bool
 	// Mode is strict or hardened, and is part of the digests. In hardened mode the target's nodes start with the redis.conf directive `mode
 	// hardened`, and may differ from the reference where their ledger (the file in which they record each defense) gives a reason.
 	Mode string

@@ -168,7 +168,13 @@ func awaits(c *scenario.Case, line int) bool {
 
 // Repeat runs a case several times, at most four at once.
 func Repeat(ctx context.Context, c *scenario.Case, cfg Config, times int) []*verdict.Result {
-	return parallel.Repeat(context.WithoutCancel(ctx), times, 4, func(int) *verdict.Result { return Run(ctx, c, cfg) })
+	return parallel.Repeat(context.WithoutCancel(ctx), times, 4, func(i int) *verdict.Result {
+		own := cfg
+		if cfg.VariesSeed {
+			own.Seed += 1 + uint64(i)
+		}
+		return Run(ctx, c, own)
+	})
 }
 
 // OracleAnswer returns the reference's answer to the step on a line, or nil if that step did not run.

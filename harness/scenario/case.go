@@ -74,6 +74,9 @@ type Header struct {
 	// NativeConf ("conf: native") adds shard ids to each nodes.conf of the case that has none, for a server that writes them itself.
 	// Without it every server gets the files as they are written.
 	NativeConf bool
+	// NoConf ("conf: none") starts a node for which the case has no nodes.conf without that file, so that it draws its own id. Otherwise
+	// such a node gets a file with an id from the seed.
+	NoConf bool
 	// BothLinks ("links: both") makes each wait also wait until its node has a link to and from every other node of the case. Unlike a
 	// step, it leaves the stored answers to a case valid.
 	BothLinks bool

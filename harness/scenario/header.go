@@ -33,7 +33,7 @@ var headerKeys = []headerKey{
 	listKey("rule", func(h *Header) *[]string { return &h.Rules }),
 	{"mixes", setMixes, func(h *Header) string { return formatMixes(h.Mixes) }},
 	textKey("omit", func(h *Header) *string { return &h.Omit }),
-	flagKey("conf", "native", func(h *Header) *bool { return &h.NativeConf }),
+	{"conf", setConf, formatConf},
 	flagKey("links", "both", func(h *Header) *bool { return &h.BothLinks }),
 	{"login", setLogin, func(h *Header) string { return strings.Join(h.Login, " ") }},
 	flagKey("buffers", "small", func(h *Header) *bool { return &h.SmallBuffers }),
@@ -48,6 +48,27 @@ var headerKeys = []headerKey{
 		}
 		return formatDuration(h.Deadline)
 	}},
+}
+
+func setConf(p *parser, h *Header, v string, col int) {
+	switch v {
+	case "native":
+		h.NativeConf = true
+	case "none":
+		h.NoConf = true
+	default:
+		p.fail(col, "write conf: native or conf: none, or leave the key out", "bad conf %q", v)
+	}
+}
+
+func formatConf(h *Header) string {
+	switch {
+	case h.NativeConf:
+		return "native"
+	case h.NoConf:
+		return "none"
+	}
+	return ""
 }
 
 func setLogin(p *parser, h *Header, v string, col int) {

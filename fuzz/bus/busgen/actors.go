@@ -23,7 +23,7 @@ var ActorNames = [ActorCount]string{"p", "q", "r", "u"}
 // and that must not affect the next run.
 const Mark = "c0ffee"
 
-// These IDs appear in canonical frames. NodeID is replaced by the node's real ID, which is random. The leading digits fix how the IDs sort,
+// These IDs appear in canonical frames. NodeID is replaced by the node's real ID. The leading digits fix how the IDs sort,
 // because the smaller ID loses an epoch collision.
 var (
 	NodeID   = canonicalID("", "a")

@@ -20,6 +20,8 @@ import (
 // bus packets, and another replication and atomic migration. Either may be nil. Clients connect to the nodes directly.
 type realWorld struct {
 	bus, data *relay.Net
+	// seed gives the nodes their ids. In virtual time, a server draws its id from the same seed.
+	seed uint64
 
 	mu sync.Mutex
 	// relays has the names of the relays at all addresses that each node has had. The last name belongs to the node's present address.
@@ -33,7 +35,7 @@ type realWorld struct {
 }
 
 func newRealWorld(c *cluster) *realWorld {
-	w := &realWorld{relays: map[int][]string{}, hosts: newHosts(&c.setup)}
+	w := &realWorld{seed: c.setup.Seed, relays: map[int][]string{}, hosts: newHosts(&c.setup)}
 	if c.Old.busRelay && c.New.busRelay {
 		cfg := relay.Config{Stream: c.Lacks().Has(feature.Bus), DropUnopened: true, TLS: c.New.tls}
 		if !cfg.Stream {
@@ -126,8 +128,8 @@ func (w *realWorld) nets() []*relay.Net {
 	return slices.DeleteFunc([]*relay.Net{w.bus, w.data}, func(net *relay.Net) bool { return net == nil })
 }
 
-func (*realWorld) start(ctx context.Context, _ int, s *Server, spec oracle.NodeSpec) (oracle.Node, error) {
-	return s.Driver.Start(ctx, spec)
+func (w *realWorld) start(ctx context.Context, _ int, s *Server, spec oracle.NodeSpec) (oracle.Node, error) {
+	return s.Driver.Start(ctx, s.WithID(s.Driver, spec, feature.NodeID(w.seed, spec.Name)))
 }
 
 func (w *realWorld) directives(node int, s *Server, at *place) [][2]string {

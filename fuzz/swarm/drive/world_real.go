@@ -1,11 +1,13 @@
 package drive
 
 import (
+	"hash/crc32"
 	"net"
 	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
+	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -14,7 +16,10 @@ import (
 // realWorld runs a cluster in real time, over TCP.
 type realWorld struct{}
 
+// start seeds the node's id with the set-up, and not with a trace: a cluster serves many traces, and each must meet the same ids in its replay.
 func (realWorld) start(n *node, spec oracle.NodeSpec) (err error) {
+	seed := uint64(crc32.ChecksumIEEE([]byte(n.cluster.setup.String())))
+	spec = n.server.WithID(n.server.Driver, spec, feature.NodeID(seed, spec.Name))
 	n.Node, err = n.server.Driver.Start(n.cluster.ctx, spec)
 	n.control = n.Node
 	return err

@@ -187,8 +187,7 @@ func (p *prober) start(ctx context.Context) (oracle.Node, error) {
 	caps := p.driver.Capabilities()
 	var files map[string][]byte
 	if p.seeded = caps.Has(oracle.CapFiles); p.seeded {
-		files = map[string][]byte{"nodes.conf": []byte(seededID + " :0@0 myself,master - 0 0 0 connected\n" +
-			"vars currentEpoch 0 lastVoteEpoch 0\n")}
+		files = map[string][]byte{confName: []byte(LoneConf(bus.IDFrom(seededID)))}
 	}
 	var tuning [][2]string
 	if caps.Has(oracle.CapConf|oracle.CapFresh) && !p.found.Lacks.Has(RedisConf) {
@@ -259,6 +258,7 @@ func (p *prober) ask(ctx context.Context) {
 		})
 	}
 	wg.Wait()
+	p.noteShardIDs()
 	p.askAboutDialect(ctx)
 	p.askReplies(ctx)
 	p.askAdmin(ctx) // late, because it changes the node

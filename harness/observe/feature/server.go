@@ -26,6 +26,8 @@ type Server struct {
 	Refused []string
 	// StartsFull is set if a new node serves every slot. A new Redis node serves none.
 	StartsFull bool
+	// NoShardIDs is set if the nodes.conf that a node saves has no shard ids.
+	NoShardIDs bool
 	// ServesLate is set if a new node answers PING before it is ready. See [client.Starting].
 	ServesLate bool
 	// AnswersGet is set if a node has answered GET as it should for a key that does not exist.

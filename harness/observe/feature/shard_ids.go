@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
@@ -41,8 +40,7 @@ func WritesShardIDs(ctx context.Context, d oracle.Driver) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	hasID := func(l client.NodeLine) bool { return l.Aux("shard-id") != "" }
-	p.writes = slices.ContainsFunc(client.NodeLines(ownConf(ctx, n)), hasID)
+	p.writes = hasShardIDs(ownConf(ctx, n))
 	err = errors.Join(n.Stop(), ctx.Err())
 	p.asked = err == nil
 	return p.writes, err
@@ -50,13 +48,13 @@ func WritesShardIDs(ctx context.Context, d oracle.Driver) (bool, error) {
 
 // ownConf returns the nodes.conf that a new node writes, at its start or on request. It is empty if there is none.
 func ownConf(ctx context.Context, n oracle.Node) string {
-	if conf, _ := n.ReadFile("nodes.conf"); len(conf) > 0 {
+	if conf, _ := n.ReadFile(confName); len(conf) > 0 {
 		return string(conf)
 	}
 	if c, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, probeTimeout)); err == nil {
 		defer c.Close()
 		_, _ = c.Do("CLUSTER", "SAVECONFIG") // the file shows whether it worked
 	}
-	conf, _ := n.ReadFile("nodes.conf")
+	conf, _ := n.ReadFile(confName)
 	return string(conf)
 }

@@ -64,7 +64,7 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 		if err := s.adaptConf(ctx, driver, spec.Files); err != nil {
 			return err
 		}
-		live, err = driver.Start(ctx, spec)
+		live, err = driver.Start(ctx, s.withID(driver, spec))
 		return err
 	})
 	if err != nil {
@@ -100,6 +100,14 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 		return s.standalone(ctx, n)
 	}
 	return ok, s.greet(ctx, n)
+}
+
+// withID gives a node its id from the seed, unless the case tests a start without a nodes.conf.
+func (s *side) withID(driver oracle.Driver, spec oracle.NodeSpec) oracle.NodeSpec {
+	if s.traits.NoConf {
+		return spec
+	}
+	return s.serverOf(driver).WithID(driver, spec, feature.NodeID(s.seed, spec.Name))
 }
 
 // failedStart turns the error of a start into a refusal, a crash or a hang, if the server is to blame.

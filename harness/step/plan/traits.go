@@ -34,6 +34,8 @@ type Traits struct {
 	RestrictsUser bool
 	// NativeConf is set by the header "conf: native". It adds shard ids to the case's nodes.conf files for a server that writes them itself.
 	NativeConf bool
+	// NoConf is set by the header "conf: none". Nodes then draw their own ids.
+	NoConf bool
 
 	timeouts []time.Duration // every cluster-node-timeout that the case sets
 	steps    []*verb.Reading
@@ -42,7 +44,8 @@ type Traits struct {
 // TraitsOf reads the traits of a case from its steps.
 func TraitsOf(c *verb.Case) *Traits {
 	t := &Traits{Relayed: verb.Relayed(c.Steps), Replaced: map[string]bool{}, ExitsAfter: map[*verb.Reading]string{}, GoesDownAgain: goesDownAgain(c)}
-	t.NativeConf, t.steps = c.Header.NativeConf, c.Steps
+	t.NativeConf, t.NoConf = c.Header.NativeConf, c.Header.NoConf
+	t.steps = c.Steps
 	for i, st := range c.Steps {
 		switch op := st.Op.(type) {
 		case *verb.StartNode:

@@ -16,6 +16,11 @@ import (
 // not inherited.
 func (n *Node) Populate(dir string, spec oracle.NodeSpec, confName, conf string, except ...string) error {
 	n.dir, n.conf = dir, conf
+	if spec.IDConf != "" {
+		if err := n.WriteFile("nodes.conf", []byte(spec.IDConf)); err != nil {
+			return n.Failed("write nodes.conf", err)
+		}
+	}
 	if err := inherit(dir, spec.Inherit, append(except, confName)); err != nil {
 		return n.Failed("copy the files of the earlier node", err)
 	}
