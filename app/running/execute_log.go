@@ -58,6 +58,9 @@ func (l *resultLog) add(res *verdict.Result) evidence.CaseEntry {
 	l.announceFixes(entry)
 	if res.Verdict == verdict.Pass {
 		res.Sides = nil // nothing shows the traffic and logs of a case that passed, and they would fill the heap
+		for i := range res.Steps {
+			res.Steps[i].Score = nil // the entry has their sum
+		}
 	}
 	return entry
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/app/setup/exit"
 	"github.com/slotdiff/slotdiff/cmd/slotdiff/internal/asnode"
 	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/internal/heapgoal"
 	"github.com/slotdiff/slotdiff/internal/ownbug"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/safetext"
@@ -37,9 +38,7 @@ var errTooLate = errors.New("interrupted, and did not finish in time; the result
 
 func main() {
 	bundled.Main(asnode.Run) // the bundled node may be this executable, started again
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(400) // a run allocates much and retains little
-	}
+	heapgoal.Set()
 	// The first signal stops the run cleanly. A second one kills the program, and the next run removes what it leaves behind.
 	// SIGPIPE is ignored, not handled, because it also arrives for every socket that a server closes; a closed standard output
 	// then shows as a write error.
