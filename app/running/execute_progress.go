@@ -20,6 +20,11 @@ import (
 func (r *opened) printHead(ctx context.Context) report.Printer {
 	s, out := r.suite, r.Output.Printer()
 	out.Begin(len(r.Cases)*len(s.Modes()), r.headline(ctx))
+	for _, mode := range s.Modes() {
+		for _, c := range r.Cases {
+			report.Expect(out, c.Name(), mode, costOf(c))
+		}
+	}
 	if s.Target.Identity().FindsLeaks {
 		out.Note("the target is a sanitizer build: its servers are ended cleanly, and their leaks count")
 	}

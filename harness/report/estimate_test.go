@@ -1,8 +1,14 @@
 package report
 
 import (
+	"fmt"
+	"io"
+	"regexp"
 	"testing"
 	"time"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 // Once it is given, the estimate is about right, however slowly the run began.
@@ -41,5 +47,34 @@ func TestNoTimeLeftIsGivenWhileTheLastCaseIsSlow(t *testing.T) {
 	}
 	if left, ok := p.left(2*time.Minute, done, total); ok {
 		t.Errorf("no case has ended for 21s, but the estimate is %v", left)
+	}
+}
+
+// Each case costs more than the one before. By the number of cases, the estimate would hardly fall for most of the run.
+func TestTimeLeftWhenTheCheapCasesComeFirst(t *testing.T) {
+	const cases, unit = 200, 20 * time.Millisecond
+	now := time.Unix(1, 0)
+	out := newTerminal(io.Discard, Options{Now: func() time.Time { return now }})
+	out.begun, out.total = now, cases
+	end := now
+	for cost := 1; cost <= cases; cost++ {
+		Expect(out, fmt.Sprint(cost), verdict.Strict, cost)
+		end = end.Add(time.Duration(cost) * unit)
+	}
+	estimates, shown := 0, regexp.MustCompile(`(\S+) left`)
+	for cost := 1; cost <= cases; cost++ {
+		now = now.Add(time.Duration(cost) * unit)
+		out.Done(evidence.CaseEntry{Case: fmt.Sprint(cost), Mode: verdict.Strict, Verdict: verdict.Pass})
+		m := shown.FindStringSubmatch(out.progress())
+		if m == nil {
+			continue
+		}
+		estimates++
+		if got, err := time.ParseDuration(m[1]); err != nil || (got-end.Sub(now)).Abs() > time.Second {
+			t.Errorf("after %d cases: %s left, want %v", cost, m[1], end.Sub(now))
+		}
+	}
+	if estimates < cases/2 {
+		t.Errorf("only %d estimates", estimates)
 	}
 }

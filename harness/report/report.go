@@ -85,6 +85,8 @@ type publicPrinter struct {
 func (p publicPrinter) hold(key string) { p.progress.hold(key) }
 func (p publicPrinter) park(key string) { p.progress.park(key) }
 
+func (p publicPrinter) expect(key string, cost int) { p.progress.expect(key, cost) }
+
 func (p publicPrinter) Done(e evidence.CaseEntry) {
 	key := e.Case + " [" + e.Mode + "]"
 	e.Withhold()

@@ -91,7 +91,7 @@ type terminal struct {
 	begun    time.Time
 	total    int
 	done     int
-	pace     pace
+	work     work
 	others   outcome.ByWord // the finished cases that are not the same
 	running  []string
 	doing    []func() string
@@ -169,7 +169,7 @@ func (t *terminal) finish(key string, e evidence.CaseEntry) {
 		t.pending[key]--
 		t.waiting--
 	} else {
-		t.advance(1)
+		t.advance(key)
 	}
 	if w := wordOf(&e); w != outcome.WordSame {
 		t.others[w]++
@@ -216,7 +216,7 @@ func (t *terminal) hold(key string) {
 	t.stopped(key)
 	t.pending[key]++
 	t.waiting++
-	t.advance(1)
+	t.advance(key)
 	t.draw()
 }
 
@@ -240,14 +240,13 @@ func (t *terminal) reported(e *evidence.CaseEntry) bool {
 func (t *terminal) Count(n int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.advance(n)
+	t.done += n
 }
 
-// advance counts n more cases as done.
-func (t *terminal) advance(n int) {
-	if t.done += n; t.total > 0 {
-		t.pace.note(t.opts.Now().Sub(t.begun), t.done)
-	}
+// advance counts the case that was running under a key as done.
+func (t *terminal) advance(key string) {
+	t.done++
+	t.work.finish(t.opts.Now().Sub(t.begun), key)
 }
 
 func (t *terminal) Note(line string) {
@@ -362,7 +361,7 @@ func (t *terminal) progress() string {
 	}
 	if rate := float64(t.done) / elapsed.Seconds(); elapsed > 0 && t.done > 0 && other == nil { // the rate of the cases says nothing about the other work
 		parts = append(parts, perSecond(rate))
-		if left, ok := t.pace.left(elapsed, t.done, t.total); ok {
+		if left, ok := t.work.left(elapsed, t.total); ok {
 			parts = append(parts, duration(left.Round(time.Second))+" left")
 		}
 	}
