@@ -19,6 +19,7 @@ import (
 	tclog "github.com/testcontainers/testcontainers-go/log"
 
 	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/oracle/container/internal/noscan"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
 
@@ -35,6 +36,8 @@ type engine struct {
 	api      client.APIClient
 	about    string // "docker 20.10.24"
 }
+
+func init() { noscan.End() }
 
 type quiet struct{}
 
