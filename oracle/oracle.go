@@ -147,6 +147,10 @@ type NodeSpec struct {
 	// a nodes.conf to load.
 	Files map[string][]byte
 
+	// IDConf, if not empty, is a nodes.conf that gives a new node its id and nothing else. A driver that has no files, or that resets a
+	// running server, ignores it.
+	IDConf string
+
 	// Inherit, if not empty, is the directory of an earlier node (see [Housed]). The node starts with a copy of its files, except for the
 	// configuration file. It requires CapFiles.
 	Inherit string
@@ -154,8 +158,12 @@ type NodeSpec struct {
 	// Pace is the rate of the node's clock. Only a Paced driver supports anything but real time.
 	Pace Pace
 
-	// Shared promises that the node will not be paused, so that a driver may run it in one process or container with others.
+	// Shared promises that the node will neither be paused nor get a limit on its files, so that a driver may run it in one process or
+	// container with others.
 	Shared bool
+
+	// Pauses takes back a part of Shared: the node may be paused, and so needs a process of its own. It may still share a container.
+	Pauses bool
 
 	// Relapses declares that the cluster goes down again after it was up. The time that it needs to recover depends on the server's
 	// history, so such a node needs a new server, not a reused one.

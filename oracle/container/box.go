@@ -278,22 +278,7 @@ func (b *box) becomeIdle(ctx context.Context, place netip.AddrPort, leave func()
 	if err := c.Do(ctx, "DEBUG", "HELP").Err(); err != nil {
 		return err // it could not be reused either
 	}
-	// A case may have left clients paused or an AOF rewrite running.
-	for _, undo := range [][]any{{"CLIENT", "UNPAUSE"}, {"CONFIG", "SET", "appendonly", "no"}} {
-		_ = c.Do(ctx, undo...).Err() // some versions lack the command; a real failure shows below
-	}
-	if c.Do(ctx, "CLUSTER", "RESET", "HARD").Err() != nil { // a master with keys
-		if err := c.Do(ctx, "FLUSHALL").Err(); err != nil {
-			return err
-		}
-		if err := c.Do(ctx, "CLUSTER", "RESET", "HARD").Err(); err != nil {
-			return err
-		}
-	}
-	// Make the idle server cheap: its cron costs CPU, and each possible client costs a system call when it re-executes.
-	_ = c.Do(ctx, "CONFIG", "SET", "hz", "1", "maxclients", "16").Err()
-	// From now on, only this connection reaches the server.
-	if err := c.Do(ctx, "CONFIG", "SET", "port", "0").Err(); err != nil {
+	if err := reset(ctx, c); err != nil {
 		return err
 	}
 	b.mu.Lock()
@@ -306,6 +291,29 @@ func (b *box) becomeIdle(ctx context.Context, place netip.AddrPort, leave func()
 	b.done = make(chan struct{})
 	b.client, b.leave = c, leave
 	return nil
+}
+
+// reset makes a server forget its peers and its keys, and stop listening for clients.
+func reset(ctx context.Context, c *redis.Client) error {
+	// Some versions lack some of these commands, so only the errors that matter are read.
+	p := c.Pipeline()
+	// A case may have left clients paused or an AOF rewrite running.
+	p.Do(ctx, "CLIENT", "UNPAUSE")
+	p.Do(ctx, "CONFIG", "SET", "appendonly", "no")
+	// Make the idle server cheap: its cron costs CPU, and each possible client costs a system call when it re-executes.
+	p.Do(ctx, "CONFIG", "SET", "hz", "1", "maxclients", "16")
+	forgotten := p.Do(ctx, "CLUSTER", "RESET", "HARD")
+	// From now on, only this connection reaches the server.
+	closed := p.Do(ctx, "CONFIG", "SET", "port", "0")
+	_, _ = p.Exec(ctx) // each command has its own error
+	if closed.Err() != nil || forgotten.Err() == nil {
+		return closed.Err()
+	}
+	// It is a master with keys.
+	if err := c.Do(ctx, "FLUSHALL").Err(); err != nil {
+		return err
+	}
+	return c.Do(ctx, "CLUSTER", "RESET", "HARD").Err()
 }
 
 // leaveIdle calls prepare to fill the directory, and makes the idle server restart with the configuration there.
@@ -353,13 +361,23 @@ func (b *box) reexec(ctx context.Context) error {
 	return nil
 }
 
+// The pauses between two looks at the log of a starting server grow from firstLook, a part of the quickest start, to longestLook. On a busy machine a
+// start takes ten times as long, and frequent looks would slow it further.
+const (
+	firstLook   = 8 * time.Millisecond
+	longestLook = 40 * time.Millisecond
+)
+
 // awaitReady waits until readyLine appears in the log after mark.
 func (b *box) awaitReady(ctx context.Context, mark int) error {
 	path := filepath.Join(b.dir, logName)
 	done := b.doneChan()
-	tick := time.NewTicker(4 * time.Millisecond) // a tenth of a start
-	defer tick.Stop()
-	for {
+	for pause := firstLook; ; pause = min(pause+pause/2, longestLook) {
+		select {
+		case <-done:
+		case <-ctx.Done():
+		case <-time.After(pause):
+		}
 		if text, err := os.ReadFile(path); err == nil && len(text) > mark && strings.Contains(string(text[mark:]), readyLine) {
 			return nil
 		}
@@ -368,7 +386,7 @@ func (b *box) awaitReady(ctx context.Context, mark int) error {
 			return launch.ErrEnded
 		case <-ctx.Done():
 			return fmt.Errorf("no line %q in its log: %w", readyLine, ctx.Err())
-		case <-tick.C:
+		default:
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/crash"
 )
 
-// maxIdle bounds the servers that wait in a pool. An idle server still runs its cron.
-const maxIdle = 32
+// maxIdle bounds the servers that wait in a pool. An idle server still runs its cron, which costs as much as a start within ten seconds.
+const maxIdle = 8
 
 // Pool is a driver that resets the servers of another driver and hands them out again, which is cheaper than a start.
 // A reset does not undo everything, so the caller must be able to check the answers. A node that was killed is not reused.
@@ -63,7 +63,7 @@ func (p *Pool) take(ctx context.Context, name string) (s *pooled, used bool, err
 		return s, true, nil
 	default:
 	}
-	n, err := p.Driver.Start(ctx, oracle.NodeSpec{Name: name})
+	n, err := p.Driver.Start(ctx, oracle.NodeSpec{Name: name, Shared: true, Pauses: true})
 	if err != nil {
 		return nil, false, err
 	}

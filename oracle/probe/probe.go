@@ -40,6 +40,9 @@ type Info struct {
 	OnceRedis    bool
 }
 
+// bufferSize holds the reply to INFO server. A run makes thousands of clients, and go-redis gives each 64 KB by default.
+const bufferSize = 4 << 10
+
 // Client returns a client with one connection, no retries and no greeting beyond
 // what the server needs. The caller closes it.
 func Client(addr netip.AddrPort) *redis.Client { return ClientOver(nil, addr) }
@@ -53,6 +56,8 @@ func ClientOver(t *transport.TLS, addr netip.AddrPort) *redis.Client {
 		MaxRetries:      -1,
 		DialerRetries:   1,
 		DisableIdentity: true,
+		ReadBufferSize:  bufferSize,
+		WriteBufferSize: bufferSize,
 		DialTimeout:     clock.Forever, // the dialer has a limit of its own, which leaves out standstills
 		Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			c, err := transport.DialTCP(ctx, addr, 5*time.Second)

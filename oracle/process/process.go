@@ -196,7 +196,7 @@ func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error)
 }
 
 func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
-	n := &node{d: d, shared: spec.Shared && d.opt.Hosting != nil, pace: spec.Pace}
+	n := &node{d: d, shared: spec.Shared && !spec.Pauses && d.opt.Hosting != nil, pace: spec.Pace}
 	n.TLS = transport.In(ctx)
 	n.Ops.Lock()
 	defer n.Ops.Unlock()

@@ -120,7 +120,7 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 			spec.Files[d[1]] = acl
 		}
 	}
-	spec.Shared = true
+	spec.Shared, spec.Pauses = true, false
 	spec.Port = nil // the port may have been reused
 	if err := addModule(ctx, f.node.driver, &spec); err != nil {
 		return err

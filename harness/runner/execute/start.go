@@ -25,7 +25,10 @@ func (c *call) startNode(ctx context.Context, op *verb.StartNode) (Output, error
 	if err := c.side.unused(op.Name); err != nil {
 		return Output{}, err
 	}
-	spec := oracle.NodeSpec{Name: op.Name, Shared: !c.side.traits.OwnProcess, Relapses: c.side.traits.GoesDownAgain, Pace: c.side.clock.now()}
+	traits := c.side.traits
+	spec := oracle.NodeSpec{
+		Name: op.Name, Shared: !traits.FillsDisk, Pauses: traits.OwnProcess, Relapses: traits.GoesDownAgain, Pace: c.side.clock.now(),
+	}
 	driver := c.side.driver
 	if op.FromOracle {
 		driver = c.side.oracle

@@ -24,6 +24,8 @@ type Traits struct {
 	ExitsAfter map[*verb.Reading]string
 	// OwnProcess is set if a step acts on the process of a node, which that node therefore cannot share with others.
 	OwnProcess bool
+	// FillsDisk is set if a step limits the size of a node's files. Only the first process of a container survives that.
+	FillsDisk bool
 	// GoesDownAgain is set if the cluster goes down, or loses a slot, after it was up.
 	GoesDownAgain bool
 	// Snapshots is set if a step takes a full snapshot, and Restarts if a step restarts a node.
@@ -65,7 +67,8 @@ func TraitsOf(c *verb.Case) *Traits {
 		case *verb.Pause:
 			t.OwnProcess = true
 		case *verb.Disk:
-			t.OwnProcess = t.OwnProcess || op.State == verb.DiskFull
+			t.FillsDisk = t.FillsDisk || op.State == verb.DiskFull
+			t.OwnProcess = t.OwnProcess || t.FillsDisk
 		case *verb.FullSnapshot:
 			t.Snapshots = true
 		case *verb.Wait, *verb.Agree:
