@@ -185,7 +185,7 @@ func (d *Driver) Close() error {
 	err := errors.Join(d.nodes.Close(), d.flushCounters())
 	if d.scripts != nil {
 		// An engine may have made a container after its client was killed.
-		_, sweepErr := family.Sweep(d.run.Path())
+		_, sweepErr := family.SweepOwn(d.run.Path())
 		err = errors.Join(err, sweepErr, d.scripts.Close())
 	}
 	return errors.Join(err, d.endHosts(), d.run.Close())

@@ -42,8 +42,10 @@ var hasTable = sync.OnceValue(func() bool {
 // Family is what one command has started. It is safe for concurrent use.
 type Family struct {
 	dir    string
-	leader int    // zero in a family that was not started by this process
-	born   uint64 // the leader's start time, or zero if it is unknown
+	leader int // zero in a family that was not started by this process
+	// No member is older than the process eldest, whose start time is born. Each is zero if it is unknown.
+	eldest int
+	born   uint64
 
 	mu    sync.Mutex
 	group int            // zero once its id may have been reused
@@ -53,7 +55,7 @@ type Family struct {
 // Of returns the family of a child process that leads its own process group and has Mark(dir) in its environment.
 func Of(leader int, dir string) *Family {
 	leaders.Store(leader, nil)
-	return &Family{dir: dir, leader: leader, born: proc.Born(leader), group: leader}
+	return &Family{dir: dir, leader: leader, eldest: leader, born: proc.Born(leader), group: leader}
 }
 
 // In returns the processes that work in a node's directory as a family.
@@ -76,7 +78,7 @@ func (f *Family) Orphan() bool {
 func (f *Family) Members() []proc.Status {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	others := proc.List(f.leader, func(pid int) bool {
+	others := proc.List(f.eldest, func(pid int) bool {
 		_, leads := leaders.Load(pid)
 		return pid == os.Getpid() || leads && pid != f.leader
 	})
@@ -200,8 +202,17 @@ func (f *Family) Listeners() (addrs []netip.AddrPort, settled bool) {
 }
 
 // Sweep ends the remains of all families whose nodes are in the run directory, and returns their descriptions.
-func Sweep(run string) (swept []string, err error) {
-	killed, err := In(run).Kill()
+func Sweep(run string) (swept []string, err error) { return In(run).sweep() }
+
+// SweepOwn is [Sweep] for a run of this process. It is cheaper, because it need not look at older processes.
+func SweepOwn(run string) (swept []string, err error) {
+	f := &Family{dir: run, eldest: os.Getpid(), born: proc.Born(os.Getpid())}
+	return f.sweep()
+}
+
+func (f *Family) sweep() (swept []string, err error) {
+	run := f.dir
+	killed, err := f.Kill()
 	for _, pid := range killed {
 		swept = append(swept, fmt.Sprintf("process %d", pid))
 	}
