@@ -25,6 +25,7 @@ func (p pair) triage() *triage.Triage {
 
 // What fuzz commands sees of two builds, its saved case shows too.
 func TestFindingsOfFuzzCommands(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	lost := faulty.Server{Swaps: map[string]string{"CONFIG SET hash-max-listpack-entries": "CONFIG SET nosuch"}}
 	for name, row := range map[string]struct {
@@ -57,6 +58,7 @@ func TestFindingsOfFuzzCommands(t *testing.T) {
 
 // A crash is new only if its case shows it again. Otherwise the campaign is inconclusive.
 func TestCrashWithoutAReplay(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	p := open(t, faulty.Server{}, faulty.Server{})
 	for input, want := range map[string]outcome.Outcome{"crash:B:0": outcome.Different, "harmless": outcome.Unconfirmed} {

@@ -58,6 +58,7 @@ a row GETDEL
 
 // The matrix goes on with its next row after either side has crashed. An empty baseline does not turn it off.
 func TestMatrixGoesOnAfterACrash(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	for name, swaps := range map[string][2]map[string]string{
 		"reference": {{"APPEND": "crash"}, {"GETDEL": "ECHO"}},
@@ -79,6 +80,7 @@ func TestMatrixGoesOnAfterACrash(t *testing.T) {
 
 // A known wrong answer is fixed only in the step that the table of bugs names, whatever the reference calls itself.
 func TestOnlyTheNamedFixIsFixed(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	const hugeIndex = "LSET l 9223372036854775807"
 	wraps := map[string]string{hugeIndex: "LSET l -1"} // the bug lset-index-wraps, which the node lacks

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/tests/casetest"
 	"github.com/slotdiff/slotdiff/tests/faulty"
 )
@@ -55,6 +56,7 @@ role:master
 
 // What a step filters out of a reply is compared too, apart from the fields that vary or name the build.
 func TestFilteredFields(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	renamed := faulty.Server{Rewrites: map[string]string{"uptime_in_seconds:": "seconds_up:"}}
 	for name, row := range map[string]struct {

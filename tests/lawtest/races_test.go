@@ -15,6 +15,7 @@ import (
 
 // A field that varies on both builds excuses no race in its neighbor.
 func TestRaceBesideNoise(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	r := open(t, faulty.Server{}, faulty.Server{}).run(t, draw(t, rand.New(rand.NewPCG(1, 1)), "racy:B"))
 	if want := "in 10 of 49 runs of the target, and 0 of 49 of the reference"; !r.blames("racy:B") || !strings.Contains(r.text, want) {
@@ -50,6 +51,7 @@ cases d0ceea
 `
 
 func TestLostWrite(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	for name, row := range map[string]struct {
 		reference, target int
@@ -79,6 +81,7 @@ func TestLostWrite(t *testing.T) {
 }
 
 func TestFailedSetUp(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	const always = 1000
 	text := "node a maxclients=777\n" + strings.Repeat("5", 40) + " 127.0.0.1:0@0 myself,master - 0 0 4 connected 0-16383\n" +

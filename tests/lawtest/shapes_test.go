@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/tests/faulty"
 )
 
@@ -36,6 +37,7 @@ func TestFlawsOfAnotherShape(t *testing.T) {
 }
 
 func TestBuildsWithTheirOwnBusCompareFinalStates(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	p := open(t, faulty.Server{OwnBus: true}, faulty.Server{OwnBus: true, Swaps: map[string]string{"CLUSTER ADDSLOTS 77": "CLUSTER ADDSLOTS 78"}})
 	for slot, want := range map[string]int{"76": outcome.ExitOK, "77": outcome.ExitDifferent} {

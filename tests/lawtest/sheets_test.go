@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/step/matrix"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/tests/faulty"
 )
@@ -38,6 +39,7 @@ func TestSheetsForTwoBuilds(t *testing.T) {
 		{"transfer", "GETBIT", "GET"},
 	} {
 		t.Run(tt.sheet, func(t *testing.T) {
+			longtest.Rotate(t)
 			t.Parallel()
 			list, err := scenario.Select(sheets, []string{vocabulary.LivePrefix + tt.sheet})
 			if err != nil {

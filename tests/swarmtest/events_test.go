@@ -83,6 +83,7 @@ func testEvents(t *testing.T, clocks draw.Clocks) {
 	const attempts, atOnce = 12, 6
 	for name, series := range references {
 		t.Run(name, func(t *testing.T) {
+			rotateUnlessRedis(t, name)
 			p := virtualPool(t, oracletest.Server(t, name, series))
 			s := p.Server
 			menu := draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes, Starts: [][][2]string{{{"appendonly", "yes"}}}, Clocks: clocks})

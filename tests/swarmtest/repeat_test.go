@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/virtual/answers"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/parallel"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -27,6 +28,14 @@ var (
 )
 
 var references = map[string]string{"redis": "8.6", "valkey": "9"}
+
+// rotateUnlessRedis lets the test of one of the references rotate if it is a variant of the same test on Redis.
+func rotateUnlessRedis(t *testing.T, product string) {
+	t.Helper()
+	if product != "redis" {
+		longtest.RotateWith(t, "repeat_test.go", "events_test.go")
+	}
+}
 
 // virtualPool returns a pool whose servers take turns.
 func virtualPool(t testing.TB, d oracle.Driver) *drive.Pool {
@@ -47,6 +56,7 @@ func virtualMenu(s *drive.Server) *draw.Menu {
 func TestDrawnTracesRepeat(t *testing.T) {
 	for name, series := range references {
 		t.Run(name, func(t *testing.T) {
+			rotateUnlessRedis(t, name)
 			p := virtualPool(t, oracletest.Server(t, name, series))
 			menu := virtualMenu(p.Server)
 			repeated := parallel.Repeat(t.Context(), *traceCount, 2, func(i int) bool {
@@ -73,6 +83,7 @@ func TestDrawnTracesRepeat(t *testing.T) {
 // Neither a server that sleeps for an hour is known to hang, nor a script that keeps its turn because it seldom reads the clock that it waits for.
 // Triage asks real time about both.
 func TestWaitingForTheClockIsOnlyAStall(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	p := virtualPool(t, oracletest.Redis(t))
 	steps := []string{"DEBUG SLEEP 3600", `EVAL "local t = os.clock() repeat for i = 1, 3e6 do end until os.clock() > t + 0.1" 0`}

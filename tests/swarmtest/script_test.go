@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/show"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/parallel"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -28,6 +29,7 @@ import (
 
 // A script exits with 1 on Redis, and with 0 without the step that has the bug. The rows mostly wait, so several run at once.
 func TestScriptsShowTheirBugs(t *testing.T) {
+	longtest.Rotate(t)
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
 		oracletest.Unavailable(t, err)

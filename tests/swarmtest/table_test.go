@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/parallel"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
@@ -33,6 +34,7 @@ func TestTracesOfTheTableShowTheirBugs(t *testing.T) {
 	}
 	for release, list := range byRelease {
 		t.Run(string(release), func(t *testing.T) {
+			longtest.Rotate(t)
 			t.Parallel()
 			id := release.Identity()
 			p := virtualPool(t, oracletest.Server(t, id.Product, id.Version))
