@@ -18,6 +18,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/app/importer/session"
 	fixture "github.com/slotdiff/slotdiff/fixtures/bus"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/internal/textfile"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -189,6 +190,7 @@ func TestPacketsBecomePuppets(t *testing.T) {
 
 // Damaged and shuffled reports give a valid case or an error about the input.
 func TestMutatedInputs(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	var lines []string
 	for _, name := range []string{"report.md", "failover.sh", "monitor.log", "commands.txt"} {

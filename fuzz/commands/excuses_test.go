@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/tests/excusetest"
 	"github.com/slotdiff/slotdiff/tests/ratetest"
@@ -60,6 +61,7 @@ var scenes = map[string]scene{
 }
 
 func TestExcuses(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	excusetest.Cross(t, excusetest.Commands, scenes, runScene)
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/tests/excusetest"
 )
@@ -186,6 +187,7 @@ var scenes = map[string]scene{
 }
 
 func TestExcuses(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	excusetest.Cross(t, excusetest.Swarm, scenes, func(t *testing.T, s scene, kind refkind.Kind, fault excusetest.Fault) (r excusetest.Result) {
 		t.Helper()

@@ -100,6 +100,7 @@ func fill(o judge.Observation, p judge.Policy, run func(n int) judge.Sample) jud
 
 // Both sides toss the same coin. These rates are per run of an input, whether or not it shows anything.
 func TestErrorRatesAgainstAnAuthority(t *testing.T) {
+	longtest.Slow(t)
 	const inputs = 20000
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, p := range []float64{0.02, 0.04, 0.08, 0.15, 0.3, 0.5} {

@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/tests/casetest"
@@ -220,6 +221,7 @@ var scenes = map[string]scene{
 }
 
 func TestExcuses(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	Cross(t, Cases, scenes, runCase)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -47,6 +48,7 @@ func TestEpisodesInValkeysDialect(t *testing.T) {
 
 // Valkey may know a sender that the model has dropped. No compared packet forgets its own sender, and some still forget another actor.
 func TestNoSenderForgetsItselfInValkeysDialect(t *testing.T) {
+	longtest.Slow(t)
 	ops, _ := framesOf(Options{Dialect: bus.Valkey}, 40)
 	var own, others int
 	for _, op := range ops {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/hazard/twin"
 	"github.com/slotdiff/slotdiff/harness/peer/guard"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -86,6 +87,7 @@ func TestSavepointsChangeNothing(t *testing.T) {
 }
 
 func TestGenerateReachesMuch(t *testing.T) {
+	longtest.Slow(t)
 	tokens, held, packets := map[string]bool{}, map[string]uint64{}, uint64(0)
 	seeds := fuzztest.Scale(50, 200)
 	for seed := range seeds {

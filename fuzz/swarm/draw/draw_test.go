@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/reach"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
 )
@@ -69,6 +70,7 @@ func reached(m *Menu, seeds uint64, each func(*trace.Trace)) map[string]int {
 }
 
 func TestTracesAreValidAndStayOnTheMachine(t *testing.T) {
+	longtest.Slow(t)
 	m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes, Starts: withFile, Clocks: MostlyVirtual})
 	virtual, short := 0, 0
 	counts := reached(m, 400, func(tr *trace.Trace) {

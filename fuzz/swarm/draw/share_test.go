@@ -6,9 +6,11 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 )
 
 func TestNoEventIsMuchRarerThanTheOthers(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes, Starts: withFile, Clocks: MostlyVirtual, Seeded: true})
 	counts, total := reached(m, 600, nil), 0
