@@ -31,7 +31,7 @@ func soloCase(out *outcome, seed uint64, g *gaps) *scenario.Case {
 func (g *gaps) forCases() buscase.Target {
 	t := buscase.Target{Gaps: g.forEpisodes(), Directives: g.sharedDirectives(), NoMeet: g.Lacks.Has(feature.Admin)}
 	if g.StartsFull && !g.Lacks.Has(feature.NodesConf) {
-		conf := feature.LoneConf(feature.NodeID(0, nodeName)) // without the file, the server takes all slots
+		conf := feature.LoneConf(feature.NodeID(0, "a")) // without the file, the server takes all slots
 		t.Conf = strings.Split(strings.TrimSpace(conf), "\n")
 	}
 	return t

@@ -32,7 +32,8 @@ type side struct {
 	node   oracle.Node
 	client *client.Conn
 	sub    subscriber
-	// launches counts the nodes so far. It seeds their IDs, which must differ so that a link of an earlier node is not taken for a new one.
+	// launches counts the nodes so far. It seeds their IDs, with the side's name. Those must all differ, because an ID says
+	// whose link an actor has accepted. Cases and comparisons have $a.id in their place.
 	launches uint64
 	// watchdog watches the node during an episode. It is nil for a node that has had none.
 	watchdog *client.Watchdog
@@ -85,9 +86,6 @@ func (s *side) directives() [][2]string {
 	return s.gaps.sharedDirectives()
 }
 
-// nodeName is the name of the node under test in a case.
-const nodeName = "a"
-
 // server returns what is known of the side's server.
 func (s *side) server() *feature.Server {
 	if s.name == sideNames[0] {
@@ -101,7 +99,7 @@ func (s *side) launch(ctx context.Context, name string) error {
 	s.stop()
 	spec := oracle.NodeSpec{Name: name, Directives: s.directives()}
 	s.launches++
-	n, err := s.driver.Start(ctx, s.server().EmptyWithID(s.driver, spec, feature.NodeID(s.launches, nodeName)))
+	n, err := s.driver.Start(ctx, s.server().EmptyWithID(s.driver, spec, feature.NodeID(s.launches, s.name)))
 	if err != nil {
 		return err
 	}
