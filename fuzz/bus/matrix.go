@@ -82,7 +82,10 @@ func (e *Engine) sendUnsafeMatrix(ctx context.Context, b *batch, failed []string
 	}
 	defer holdModelToRecording(ctx, sheets)
 	if e.referenceKind() != refkind.OtherBuild || e.cannotCompareMatrix() != "" || !e.asksReference() {
-		jobs, repeats := withoutBugs(slices.Concat(defined, undefined), failed)
+		avoided := e.steer.detour().Rules
+		jobs, repeats := splitJobs(slices.Concat(defined, undefined), func(sheet *scenario.Case, packet *scenario.Step) bool {
+			return slices.Contains(failed, packetmatrix.BugOf(packet)) || repeatsStaleRead(sheet, packet, avoided)
+		})
 		return append(e.runSheets(ctx, b, jobs), leftOut(outcomes.Held, repeats...))
 	}
 	return append(e.runSheets(ctx, b, withCheck(defined, sameAnswers)), e.compareUndefined(ctx, b, undefined)...)
@@ -124,12 +127,23 @@ func (e *Engine) checkForUndefined(ctx context.Context, jobs []sheetJob) (check 
 	return check, true
 }
 
-// withoutBugs splits jobs in two: taken has the packets that trigger the named known bugs, and rest has all other packets.
-func withoutBugs(jobs []sheetJob, names []string) (rest, taken []sheetJob) {
+// repeatsStaleRead reports whether a packet makes Redis read beyond its end under one of the rules that solo episodes avoid. The target has then
+// shown a bug under that rule, or its baseline names one. The case of such a bug prepares the memory that is read. Here stale memory decides, so
+// the same bug would break the target only by chance, and the reference could survive the same packet.
+func repeatsStaleRead(sheet *scenario.Case, packet *scenario.Step, avoided map[string]bool) bool {
+	if len(avoided) == 0 || !slices.Contains(packet.Expect, packetmatrix.ReadsBeyond) {
+		return false
+	}
+	rule := twin.Judge(packetmatrix.Only(sheet, packet))
+	return rule != "" && avoided[rule]
+}
+
+// splitJobs splits jobs in two: taken has the packets for which takes is true, and rest has all other packets.
+func splitJobs(jobs []sheetJob, takes func(sheet *scenario.Case, packet *scenario.Step) bool) (rest, taken []sheetJob) {
 	for _, job := range jobs {
 		kept, known := sheetJob{sheet: job.sheet, check: job.check}, sheetJob{sheet: job.sheet}
 		for _, packet := range job.packets {
-			if slices.Contains(names, packetmatrix.BugOf(packet)) {
+			if takes(job.sheet, packet) {
 				known.packets = append(known.packets, packet)
 			} else {
 				kept.packets = append(kept.packets, packet)

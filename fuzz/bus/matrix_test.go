@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/hazard/twin"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -198,5 +199,33 @@ func TestPacketThatCorruptsBothBuildsIsInherited(t *testing.T) {
 	_, found := sent(t, new(slippingNetwork), func(ctx context.Context, b *batch) []result { return e.runSheets(ctx, b, []sheetJob{job}) })
 	if len(found) != 1 || found[0].Kind != cause.Invariant || !found[0].Asked.IsInherited() {
 		t.Errorf("want one inherited corruption, got %+v", found)
+	}
+}
+
+// A target that has Redis's known bugs gets no packet that puts stale memory into its state. It still gets the short messages, whose stale reads have
+// broken no server. A target without those bugs gets all.
+func TestStaleReadsAreLeftOutAfterTheirBugs(t *testing.T) {
+	t.Parallel()
+	cases, err := fuzztest.Quirks(t).Cases()
+	if err != nil {
+		t.Fatal(err)
+	}
+	shown := map[string]bool{}
+	for _, c := range cases {
+		shown[twin.Judge(c)] = true
+	}
+	sheets, err := packetmatrix.Unsafe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, sheet := range sheets {
+		for _, packet := range packetmatrix.Packets(sheet) {
+			rule := twin.Judge(packetmatrix.Only(sheet, packet))
+			isMessage := slices.Contains([]string{"publish-short", "module-short", "module-length-wraps"}, rule)
+			isStale := slices.Contains(packet.Expect, packetmatrix.ReadsBeyond) && !isMessage
+			if repeatsStaleRead(sheet, packet, shown) != isStale || repeatsStaleRead(sheet, packet, nil) {
+				t.Errorf("%s: %q, under the rule %q", packet.Text(), packet.Expect, rule)
+			}
+		}
 	}
 }

@@ -98,10 +98,7 @@ func TestRedisHasNothingNew(t *testing.T) {
 	longtest.Rotate(t)
 	d := oracletest.Redis(t)
 	env := campaign.Env{Oracle: triage.Watch(d), Target: triage.Watch(d)}
-	// Redis takes the stale memory after these packets for an extension, and may save it in nodes.conf. That breaks a server only by chance.
-	// So does a stranger's address in gossip that fills its field, which Redis prints beyond its end.
-	env.Quirks, _ = holdAllBut(t, []string{"publish-wraps", "gossip-myself", "slots-of-a-replica"},
-		"rule=ext-out-of-bounds,ext-short,ext-text-unterminated", "configEpoch=1 & count=1 & gossip(about=unknown noflag=myself)")
+	env.Quirks, _ = holdAllBut(t, []string{"publish-wraps", "gossip-myself", "slots-of-a-replica"})
 	sum, err := campaign.Run(t.Context(), openEngine(t, env, 0), campaign.Options{
 		Seed: 1, Execs: 1, Dir: t.TempDir(), Out: io.Discard, Triage: triage.Options{Oracle: env.Oracle, Target: env.Target},
 	})
