@@ -165,6 +165,9 @@ type NodeSpec struct {
 	// Pauses takes back a part of Shared: the node may be paused, and so needs a process of its own. It may still share a container.
 	Pauses bool
 
+	// StartLimit replaces the time that the driver gives the server to become ready, unless it is zero.
+	StartLimit time.Duration
+
 	// Relapses declares that the cluster goes down again after it was up. The time that it needs to recover depends on the server's
 	// history, so such a node needs a new server, not a reused one.
 	Relapses bool
@@ -226,6 +229,9 @@ func (e *StartError) Error() string {
 var digits = lazyre.New(`\d+`)
 
 func (e *StartError) Unwrap() error { return e.Cause }
+
+// KilledForMemory is the [ExitError].Status of a server that the kernel has killed to free memory.
+const KilledForMemory = "signal: killed for lack of memory"
 
 // ExitError describes a server that exited unexpectedly.
 type ExitError struct {

@@ -14,7 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/safetext"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 )
 
@@ -38,8 +37,7 @@ as addr:, and refuses one that is in use.`,
 			say := reporting.Lines(cmd.ErrOrStderr())
 			progress := doctor.NewProgress(say)
 			defer progress.Stop()
-			ctx, stop := slowdown.Watch(progress.Watching(cmd.Context()))
-			defer stop()
+			ctx := progress.Watching(cmd.Context())
 			progress.Stage("starting and probing the target")
 			cases, _, err := selection.Valid(nil, scenario.MixesListed)
 			if err != nil {

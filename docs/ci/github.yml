@@ -30,7 +30,7 @@ jobs:
       - name: Build the server
         run: make my-server BUILD_TLS=yes # your own build
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.11.0
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.12.0
       - name: Run a quarter of the cases
         run: slotdiff run --new --oracle "$ORACLE" --target "$TARGET" --shard ${{ matrix.shard }}/4 --max-time 20m --out results
       - uses: actions/upload-artifact@v6
@@ -49,7 +49,7 @@ jobs:
         with:
           go-version: stable
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.11.0
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.12.0
       - uses: actions/download-artifact@v7
         with:
           pattern: shard-*

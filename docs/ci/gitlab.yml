@@ -14,7 +14,7 @@ cases:
   timeout: 30m
   script:
     - make my-server BUILD_TLS=yes # your own build
-    - go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.11.0
+    - go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.12.0
     - slotdiff run --new --oracle "$ORACLE" --target "$TARGET" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --max-time 20m --out "shards/$CI_NODE_INDEX"
   artifacts:
     when: always
@@ -25,7 +25,7 @@ result:
   image: golang:latest
   when: always
   script:
-    - go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.11.0
+    - go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.12.0
     - slotdiff merge --new shards --junit junit.xml --out result
   artifacts:
     when: always

@@ -28,7 +28,7 @@ jobs:
       - name: Build the server
         run: make my-server BUILD_TLS=yes # your own build
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.11.0
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.12.0
       - uses: actions/checkout@v5
         id: bugs
         with:

@@ -107,14 +107,10 @@ func (c *conn) forget() { c.waiting = c.waiting[:0] }
 // quitPoll is how often a wait checks whether the campaign has ended.
 const quitPoll = 500 * time.Millisecond
 
-// await reads until n answers have arrived or, if untilClosed is set, until the node has closed the link. It gives up after within, or when
+// await reads until n answers have arrived or, if untilClosed is set, until the node has closed the link. It gives up at until, or when
 // quit is closed. The error says what was missing.
-func (c *conn) await(n int, untilClosed bool, within time.Duration, quit <-chan struct{}) error {
-	if !untilClosed && c.got >= n {
-		return nil
-	}
-	until := clock.In(within)
-	_ = c.nc.SetReadDeadline(time.Now().Add(min(within, quitPoll)))
+func (c *conn) await(n int, untilClosed bool, until clock.Deadline, quit <-chan struct{}) error {
+	_ = c.nc.SetReadDeadline(time.Now().Add(min(until.Left(), quitPoll)))
 	for untilClosed || c.got < n {
 		if c.closed {
 			if untilClosed {

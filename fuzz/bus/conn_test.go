@@ -2,12 +2,20 @@ package bus
 
 import (
 	"net"
+	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
+	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/oracle"
 )
+
+// nowhere is a node that has no process.
+type nowhere struct{ oracle.Node }
+
+func (nowhere) Addr() netip.AddrPort { return netip.AddrPort{} }
 
 // An interrupted campaign does not wait for a silent node.
 func TestAwaitEndsWithTheCampaign(t *testing.T) {
@@ -18,11 +26,11 @@ func TestAwaitEndsWithTheCampaign(t *testing.T) {
 		quit := make(chan struct{})
 		close(quit)
 		for untilClosed, want := range map[bool]string{false: "0 answers", true: "stays open"} {
-			if err := (&conn{nc: nc}).await(1, untilClosed, time.Hour, quit); err == nil || err.Error() != want {
+			if err := (&conn{nc: nc}).await(1, untilClosed, clock.In(time.Hour), quit); err == nil || err.Error() != want {
 				t.Errorf("gone %v: %v, want %q", untilClosed, err, want)
 			}
 		}
-		s := &side{newLink: make(chan struct{}), quit: quit}
+		s := &side{node: nowhere{}, newLink: make(chan struct{}), quit: quit}
 		if err := s.awaitDial(busgen.ActorP, 1, dialTime); err != errNoDial {
 			t.Errorf("a dial: %v", err)
 		}

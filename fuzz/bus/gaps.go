@@ -31,6 +31,8 @@ type gaps struct {
 	// tls and dial are the transport of the campaign.
 	tls  *transport.TLS
 	dial transport.Dialer
+	// factor is the campaign's slowdown.
+	factor int
 }
 
 // surveyed are sample commands that the feature probe does not test one by one. A node may refuse them, but not as unknown.

@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/execute"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -305,7 +306,8 @@ func (ln *lane) look(ctx context.Context, op int) (*failure, error) {
 func (ln *lane) check(ctx context.Context, op int, compare func() (difference, error)) (*failure, error) {
 	var d difference
 	var err error
-	state.Settle(context.WithoutCancel(ctx), cmp.Or(ln.settle, settleTime), func() bool {
+	end := clock.ClusterLimit(ctx, cmp.Or(ln.settle, settleTime), ln.sides[0].node.Addr(), ln.sides[1].node.Addr())
+	state.Settle(context.WithoutCancel(ctx), end, func() bool {
 		d, err = compare()
 		return err != nil || d.none()
 	})
@@ -439,7 +441,7 @@ func (ln *lane) drain(open busgen.LinkSet, dials *[busgen.ActorCount]int) differ
 		}
 		for _, s := range ln.sides {
 			if c := s.links[i]; c != nil {
-				_ = c.nc.SetWriteDeadline(time.Now().Add(replyTimeout))
+				_ = c.nc.SetWriteDeadline(s.limit(replyTimeout).Time())
 				_, _ = c.nc.Write(bye)
 				s.closeWrite(busgen.LinkAt(i)) // Valkey does not look at a packet before 14 bytes of it have come
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	outcomes "github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -81,6 +82,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 	}
 	e.gaps.reference = env.Reference
 	e.gaps.tls, e.gaps.dial = transport.In(ctx), transport.DialerIn(ctx)
+	e.gaps.factor = slowdown.Factor(ctx)
 	if why := e.gaps.incomparable(); compares && why != "" {
 		compares, e.notes = false, []string{"nothing is compared, and the target only has to survive: " + why}
 	}

@@ -59,6 +59,8 @@ func (p *peers) hold(a int) error {
 // accept accepts the links that nodes dial. The sender of the first frame identifies the side.
 func (p *peers) accept(a int, l net.Listener) {
 	const senderEnd = 80
+	// Until the first packet has come, it is not known which node has dialed. So this is no limit on a node: [side.awaitDial] has that.
+	const greetingTime = 5 * time.Minute
 	for {
 		nc, err := resources.Noted(l.Accept())
 		if err != nil {
@@ -66,7 +68,7 @@ func (p *peers) accept(a int, l net.Listener) {
 		}
 		nc = p.nodes[0].gaps.tls.Server(clock.Conn(nc))
 		p.wg.Go(func() {
-			_ = nc.SetReadDeadline(time.Now().Add(replyTimeout))
+			_ = nc.SetReadDeadline(time.Now().Add(greetingTime))
 			c := &conn{nc: nc, in: true}
 			var err error
 			for len(c.buf) < senderEnd && err == nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -137,7 +138,13 @@ func (s *side) background() context.Context {
 	if s.gaps == nil {
 		return context.Background()
 	}
-	return transport.With(transport.WithDialer(context.Background(), s.gaps.dial), s.gaps.tls)
+	ctx := slowdown.With(context.Background(), s.gaps.factor)
+	return transport.With(transport.WithDialer(ctx, s.gaps.dial), s.gaps.tls)
+}
+
+// limit returns the deadline for something that the node must do within d.
+func (s *side) limit(d time.Duration) clock.Deadline {
+	return clock.Limit(s.background(), d, s.node.Addr())
 }
 
 // connect opens the connection for commands.
@@ -239,7 +246,7 @@ func (s *side) awaitReady(ctx context.Context) error {
 	}
 	look := time.NewTicker(busgen.MinNodeAge / 100)
 	defer look.Stop()
-	for deadline := clock.In(replyTimeout); ; {
+	for deadline := s.limit(replyTimeout); ; {
 		r, err := s.pipeline([]string{"CLUSTER", "INFO"})
 		switch {
 		case err != nil:
@@ -360,14 +367,14 @@ func (s *side) accept(a int, c *conn, id bus.ID) bool {
 	return true
 }
 
-// dialTime is how long a node may take to dial on a busy machine.
+// dialTime is how long a node may take to dial.
 const dialTime = 3 * time.Second
 
 var errNoDial = errors.New("the node does not dial")
 
 // awaitDial waits for the nth link that the node dials to an actor, and makes it the actor's in link.
 func (s *side) awaitDial(a, n int, within time.Duration) error {
-	timeout, stop := clock.Timeout(within)
+	timeout, stop := s.limit(within).Timer()
 	defer stop()
 	for {
 		s.mu.Lock()
@@ -447,7 +454,7 @@ func (s *side) queue(st *busgen.Step) {
 // flush writes the queue. The next read reports a closed link.
 func (s *side) flush() {
 	if c := s.links[s.outLink.Index()]; c != nil && len(s.out) > 0 {
-		_ = c.nc.SetWriteDeadline(time.Now().Add(replyTimeout))
+		_ = c.nc.SetWriteDeadline(s.limit(replyTimeout).Time())
 		_, _ = c.nc.Write(s.out)
 	}
 	s.out = s.out[:0]
@@ -455,10 +462,14 @@ func (s *side) flush() {
 
 // await is [conn.await] on a link.
 func (s *side) await(l busgen.Link, n int, untilClosed bool, within time.Duration) error {
-	if c := s.links[l.Index()]; c != nil {
-		return c.await(n, untilClosed, within, s.quit)
+	c := s.links[l.Index()]
+	switch {
+	case c == nil:
+		return fmt.Errorf("there is no link %s", l)
+	case !untilClosed && c.got >= n:
+		return nil
 	}
-	return fmt.Errorf("there is no link %s", l)
+	return c.await(n, untilClosed, s.limit(within), s.quit)
 }
 
 const receivedField = "cluster_stats_messages_received:"
@@ -477,7 +488,7 @@ func (s *side) received() (uint64, error) {
 // awaitReceived polls until the node has counted n packets since the handshakes. Only the actors send it packets, and it serves no client
 // between counting a packet and handling it.
 func (s *side) awaitReceived(n uint64, within time.Duration) error {
-	for deadline := clock.In(within); ; {
+	for deadline := s.limit(within); ; {
 		have, err := s.received()
 		switch {
 		case err != nil:

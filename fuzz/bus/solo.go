@@ -18,7 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/peer/guard"
-	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -316,7 +316,7 @@ func (ln *solo) closeGracefully(l busgen.Link, limit time.Duration) bool {
 	defer ln.s.closeLink(l)
 	ln.s.flush()
 	ln.s.closeWrite(l)
-	timeout, stop := clock.Timeout(limit)
+	timeout, stop := ln.s.limit(limit).Timer()
 	defer stop()
 	select {
 	case <-ln.ended[l.Index()]:
@@ -339,7 +339,7 @@ func (ln *solo) alive(ctx context.Context, out *outcome) bool {
 		if err := s.client.Write([]byte("*1\r\n$4\r\nPING\r\n")); err != nil {
 			return err
 		}
-		_, err := s.client.Read(client.Pulse)
+		_, err := s.client.Read(slowdown.Limit(ctx, client.Pulse))
 		return err
 	}
 	err := ping()

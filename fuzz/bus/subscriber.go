@@ -65,7 +65,7 @@ func (e *subscriber) read() error {
 		return err
 	}
 	for {
-		v, err := e.conn.Read(replyTimeout)
+		v, err := e.conn.Read(e.conn.Timeout)
 		if err != nil {
 			return fmt.Errorf("messages: %w", err)
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/longtest"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -42,8 +41,7 @@ func TestDrawnHistoriesOnRedis(t *testing.T) {
 	t.Parallel()
 	longtest.Slow(t)
 	cfg := runner.Config{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Explore: true, Patience: caserun.Patience}
-	ctx, stop := slowdown.Watch(t.Context()) // a history needs seconds of processor time, so its deadline must move with the load
-	defer stop()
+	ctx := t.Context()
 	e, served := drawingEngine(), 0
 	for seed := range uint64(2) {
 		res := runner.Run(ctx, e.drawn(seed), cfg)

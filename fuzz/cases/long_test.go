@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/longtest"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -51,8 +50,7 @@ func TestHistoriesOfDataOnRedis(t *testing.T) {
 	longtest.Slow(t)
 	histories := engineWithHistories(3).longHistories(1)
 	cfg := runner.Config{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Explore: true, Patience: caserun.Patience}
-	ctx, stop := slowdown.Watch(t.Context()) // a history needs seconds of processor time, so its deadline must move with the load
-	defer stop()
+	ctx := t.Context()
 	for i, want := range map[int]string{1: `"MULTI"`, 2: " zset "} {
 		res := runner.Run(ctx, histories[i].Mutants[0], cfg)
 		shows := func(st verdict.Step) bool { return strings.Contains(strings.Join(st.Oracle.Given(), "\n"), want) }

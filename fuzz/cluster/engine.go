@@ -14,8 +14,8 @@
 // Invariant: two runs that are compared start together, so that they run under the same load.
 //
 // Limits:
-//   - If the reference is slow too, a wait stretches to at most three times its limit. The run is then given up and counted, and the target is
-//     blamed only if it alone is given up again.
+//   - If the machine holds a node up for half its node timeout, the run's violations prove nothing, and the schedule runs again. After three such
+//     runs it is given up and counted. The target is blamed only if it is also held up alone, and the reference is not.
 //   - recovery-time and lost-writes compare only rounds with the same failovers on both sides.
 //   - A node with another IP address announces it, and still listens on 127.0.0.1. So no node has to learn an address from a connection.
 //   - The majority for a FAIL is not checked if a node involved was reset, or may have lost its address.
@@ -74,9 +74,8 @@ type Engine struct {
 	clock clock.Choice
 	// means is what the schedules may use.
 	means plan.Means
-	// reference detects the known bugs of the oracle, and load is the machine load that its clusters observe.
+	// reference detects the known bugs of the oracle.
 	reference bugs.Detectors
-	load      live.Load
 	// waivers are the policies that the oracle does not follow.
 	waivers live.Waivers
 	// probed has what the probe of the clock has found, until an episode reports it.
@@ -178,8 +177,11 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		sides = append(sides, e.oracle)
 	}
 	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
-	onlyStarved := target.Starved && len(target.Violations) == 0 && err == nil
-	if onlyStarved && e.overloads(ctx, s) {
+	reruns := 0
+	for ; err == nil && provesNothing(target) && reruns < starvedReruns; reruns++ {
+		target, reference, err = e.runOn(ctx, s, live.Options{}, sides...)
+	}
+	if err == nil && provesNothing(target) && e.overloads(ctx, s) {
 		target.Starved, target.Violations = false, []*record.Violation{target.Awaited}
 	}
 	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference), Held: held}
@@ -197,6 +199,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		_, stats.Facts = check.Compare(target, reference)
 	}
 	stats.Facts.Merge(triage.Unchecked(len(e.waivers.Keys())))
+	stats.Facts.Add(outcome.Busy, reruns)
 	if target.Starved {
 		stats.Abandoned = 1
 	}
@@ -223,6 +226,12 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	return stats, found, err
 }
 
+// starvedReruns is how often a schedule runs again because the machine has held up a node.
+const starvedReruns = 2
+
+// provesNothing reports whether all that has gone wrong in a run may be the machine's doing.
+func provesNothing(run *record.Run) bool { return run.Starved && len(run.Violations) == 0 }
+
 // needsReference reports whether an episode runs on the reference too. Otherwise that runs only in triage, if a check fails. In virtual time the
 // older of two builds always runs, so that it gets as many chances to show a rare bug.
 func (e *Engine) needsReference(s *sim.Schedule) bool {
@@ -241,7 +250,8 @@ func (e *Engine) whyWaived() string {
 func (e *Engine) overloads(ctx context.Context, s *sim.Schedule) bool {
 	return triage.Overloads(e.referenceKind, func() bool {
 		run, _, err := e.runOn(ctx, s, live.Options{}, e.oracle)
-		return err == nil && run.Complete && !run.Starved
+		wasHeldUp := run.Starved || slices.ContainsFunc(run.Rounds, func(r record.Round) bool { return r.Busy })
+		return err == nil && run.Complete && !wasHeldUp
 	}, func() bool {
 		run, _, _ := e.runOn(ctx, s, live.Options{}, e.target)
 		return run.Starved
@@ -289,7 +299,8 @@ func (e *Engine) makeRoom() {
 // runOn runs a schedule on one side or two, and adds a violation to a run that did much worse than the other. They start together, so that they run
 // under the same machine load. The record of a side that did not run is empty.
 func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) (first, second *record.Run, _ error) {
-	opts.Without, opts.Load, opts.Waivers = e.without, &e.load, e.waiversFor(opts.Sought)
+	opts.Without = e.without
+	opts.Waivers = e.waiversFor(opts.Sought)
 	opts.GoesOn = opts.GoesOn || s.Engine == plan.Virtual
 	runs, errs := [2]*record.Run{{}, {}}, make([]error, len(sides))
 	inRealTime := slices.DeleteFunc(slices.Clone(sides), func(side live.Side) bool { return runsVirtually(s, side) })

@@ -285,7 +285,8 @@ func TestWhoOverloadsTheMachine(t *testing.T) {
 	for _, c := range []struct {
 		target, oracle int32 // how many of the first runs of each side are given up
 		blamed         bool
-	}{{always, always, false}, {1, 1, false}, {always, 1, true}, {always, 0, true}} {
+		givenUp        uint64
+	}{{always, always, false, 1}, {1, 1, false, 0}, {3, 3, false, 1}, {always, 1, true, 0}, {always, 0, true, 0}} {
 		e := fakeEngine(0)
 		var targetRuns, oracleRuns atomic.Int32
 		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
@@ -295,7 +296,7 @@ func TestWhoOverloadsTheMachine(t *testing.T) {
 			return &record.Run{Complete: true}, nil
 		}
 		stats, found, err := e.Episode(t.Context(), 1)
-		if err != nil || (len(found) == 1) != c.blamed || (stats.Abandoned == 1) == c.blamed {
+		if err != nil || (len(found) == 1) != c.blamed || stats.Abandoned != c.givenUp || stats.Facts[outcome.Busy] == 0 {
 			t.Errorf("%+v: %d candidates, %d given up, %v", c, len(found), stats.Abandoned, err)
 		}
 		for _, candidate := range found {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
-	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -45,7 +44,7 @@ func (p awaitBlocked) receive(ctx context.Context, w *cmdgen.Window) (*differenc
 		d.answers[i] = "waits"
 		if !waits[i] {
 			var v resp.Value
-			if v, errs[i] = s.conns[cmdgen.ConnBlock].Read(replyTimeout); errs[i] != nil {
+			if v, errs[i] = s.conns[cmdgen.ConnBlock].Read(s.admin.Timeout); errs[i] != nil {
 				return p.explainErrors(ctx, w, 0, errs)
 			}
 			d.answers[i] = p.answer(d.id, v, s.fold)
@@ -69,7 +68,7 @@ func (p *session) settle() (blocked [2]bool, errs [2]error) {
 
 func (s *side) settle() (blocked bool, err error) {
 	c := s.conns[cmdgen.ConnBlock]
-	for deadline := clock.In(replyTimeout); !c.Waiting() && !c.Closed(); {
+	for deadline := c.Limit(); !c.Waiting() && !c.Closed(); {
 		v, err := s.admin.Do("INFO", "clients")
 		if err != nil {
 			return false, err
@@ -82,6 +81,6 @@ func (s *side) settle() (blocked bool, err error) {
 			return false, os.ErrDeadlineExceeded
 		}
 	}
-	_ = c.Wait(replyTimeout) // if this fails, the read does too
+	_ = c.Wait(c.Timeout) // if this fails, the read does too
 	return blocked, nil
 }

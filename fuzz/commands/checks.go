@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -45,7 +46,8 @@ func (p *session) snapshot(ctx context.Context) (*difference, error) {
 	var facts [2]state.Facts
 	var differences []state.Difference
 	var errs [2]error
-	state.Settle(ctx, p.bed.settleTime, func() bool {
+	end := clock.ClusterLimit(ctx, p.bed.settleTime, p.bed.addrs()...)
+	state.Settle(ctx, end, func() bool {
 		for i, s := range p.bed.sides {
 			n := state.Lone{Name: cmdgen.NodeName, Conn: s.admin, ID: s.fold.word("$a.id"), Fold: s.fold.replace}
 			if p.bed.can(oracle.CapFiles) {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -128,7 +127,7 @@ func TestFactIsFoundAndReplays(t *testing.T) {
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	target := fuzztest.Wrapping(redis, func(n oracle.Node) oracle.Node { return forgetful{n} })
-	found := episodes(t, unprobedEngine(t, Options{Oracle: redis, Target: target, Commands: 1, Window: 4, ShrinkBudget: time.Hour}), 1)
+	found := episodes(t, unprobedEngine(t, Options{Oracle: redis, Target: target, Commands: 1, Window: 4}), 1)
 	if len(found) != 1 || !found[0].Small {
 		t.Fatalf("%+v", found)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/reduce"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -31,12 +32,14 @@ func tail(ops []cmdgen.Op, d *difference) []cmdgen.Op {
 // shrinker reduces a stream to a short one that shows the same difference. It runs on the live nodes, in windows, so a try with
 // thousands of commands takes a fraction of a second.
 type shrinker struct {
-	e        *Engine
-	ctx      context.Context
-	deadline time.Time
-	want     *difference
-	topo     *cmdgen.Topology
-	ops      []cmdgen.Op
+	e   *Engine
+	ctx context.Context
+	// budget passes in the own time of the nodes. latest is when the campaign needs the result, however busy the machine is.
+	budget clock.Deadline
+	latest time.Time
+	want   *difference
+	topo   *cmdgen.Topology
+	ops    []cmdgen.Op
 	// last is the difference that ops show. It is nil if the stream did not reproduce it.
 	last *difference
 	// agreed is set if the stream was replayed and did not show the difference.
@@ -46,13 +49,15 @@ type shrinker struct {
 	err     error
 }
 
+func (s *shrinker) hasTime() bool { return time.Now().Before(s.latest) && !s.budget.Passed() }
+
 // reproduces replays the stream, and reports whether it shows the difference again.
 func (s *shrinker) reproduces() bool {
 	// One try at a hang takes most of the budget. A case that sends one command at a time finds it at once.
 	if s.want.failed.Check != record.Hang && (s.findCrash() || s.try(s.topo, s.ops)) {
 		return true
 	}
-	s.agreed = s.want.differs() && s.err == nil && s.ctx.Err() == nil && time.Now().Before(s.deadline)
+	s.agreed = s.want.differs() && s.err == nil && s.ctx.Err() == nil && s.hasTime()
 	return false
 }
 
@@ -67,12 +72,12 @@ func (s *shrinker) shrink() {
 	s.settings()
 	s.arguments()
 	s.try(s.topo, oneAtATime(s.ops))
-	s.minimal = time.Now().Before(s.deadline)
+	s.minimal = s.hasTime()
 }
 
 // try is replay while there is time to shrink.
 func (s *shrinker) try(t *cmdgen.Topology, ops []cmdgen.Op) bool {
-	return !time.Now().After(s.deadline) && s.replay(t, ops)
+	return s.hasTime() && s.replay(t, ops)
 }
 
 // replay runs ops, and keeps them if they show the difference.

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/puppet"
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -76,7 +77,7 @@ type boundConn struct {
 }
 
 func (c *boundConn) Read(b []byte) (int, error) {
-	start := clock.Start()
+	overdue := clock.Limit(c.ctx, stallTime, c.node.Addr())
 	c.reads.Add(1)
 	watchdog := client.Watch(c.ctx, c.node, replyTimeout)
 	n, err := c.Conn.Read(b)
@@ -85,7 +86,7 @@ func (c *boundConn) Read(b []byte) (int, error) {
 	if err != nil && watchdog.Froze() {
 		c.side.frozen.Store(watchdog)
 	}
-	if err != nil && c.ctx.Err() != nil && start.Elapsed() >= stallTime {
+	if err != nil && c.ctx.Err() != nil && overdue.Passed() {
 		c.side.stalled.Store(true)
 	}
 	return n, err
@@ -104,7 +105,7 @@ func (s *side) open(reads *atomic.Uint64) (*client.Conn, error) {
 		return nil, err
 	}
 	release := context.AfterFunc(s.ctx, func() { _ = nc.Close() }) // nothing is buffered
-	c := client.New(&boundConn{nc, s, s.node, s.ctx, release, reads}, replyTimeout)
+	c := client.New(&boundConn{nc, s, s.node, s.ctx, release, reads}, slowdown.Limit(s.ctx, replyTimeout))
 	c.Reserve(64 << 10) // the replies to a window
 	return c, nil
 }
@@ -222,7 +223,7 @@ func isUnknown(v resp.Value) bool {
 
 // await repeats a query until ok accepts the reply. what names the expected state.
 func (s *side) await(ctx context.Context, what string, ok func(resp.Value) bool, args ...string) error {
-	for deadline := clock.In(setUpTimeout); ; {
+	for deadline := clock.ClusterLimit(ctx, setUpTimeout, s.node.Addr()); ; {
 		v, err := s.admin.Do(args...)
 		switch {
 		case err != nil:

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/fuzz/input/subject"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
 // stream is the commands that have shown a difference, as a [subject.Repeatable].
@@ -41,7 +42,9 @@ func (st stream) referenceSince(missed int) subject.Run {
 // examine has triage look at a stream, and shrinks it when triage says so. If the stream is not shrunk, the returned shrinker has only the stream's
 // last commands.
 func (e *Engine) examine(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) (_ *shrinker, _ *triage.Answer, knownBug bool) {
-	s := &shrinker{e: e, ctx: ctx, deadline: campaign.ShrinkUntil(ctx, e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
+	s := &shrinker{e: e, ctx: ctx, want: d, topo: t, ops: ops}
+	s.budget = clock.In(e.opts.ShrinkBudget).And(ctx, e.bed.addrs()...)
+	s.latest = campaign.ShrinkUntil(ctx, clock.Forever)
 	if d.failed.Check == record.Logged {
 		e.bed.sides[d.side].stop() // a sanitizer reports once per process, so start another
 	}

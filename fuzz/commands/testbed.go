@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"context"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -138,4 +139,14 @@ func (bed *testbed) reuse(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.
 	}
 	bed.intact = err == nil && !slices.ContainsFunc(ops, func(o cmdgen.Op) bool { return o.ChangesTable() })
 	return err
+}
+
+// addrs returns the addresses of the nodes that are running.
+func (bed *testbed) addrs() (addrs []netip.AddrPort) {
+	for _, s := range bed.sides {
+		if s.node != nil {
+			addrs = append(addrs, s.node.Addr())
+		}
+	}
+	return addrs
 }

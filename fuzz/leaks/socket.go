@@ -66,6 +66,7 @@ func (e *Engine) overSocket(ctx context.Context, seed uint64) (_ []sample, err e
 			s.ports[a] = s.port.Client()
 		}
 	}
+	defer clock.Self().Serve(local(s.port.Client()), local(s.port.Bus()))()
 	var log bytes.Buffer
 	ended := make(chan int, 1)
 	go func() {
@@ -82,7 +83,7 @@ func (e *Engine) overSocket(ctx context.Context, seed uint64) (_ []sample, err e
 		}
 		s.closeLinks()
 	}()
-	for end := clock.In(replyTimeout); s.client == nil; { // until the node listens
+	for end := clock.Self().Limit(ctx, replyTimeout); s.client == nil; { // until the node listens
 		if s.client, err = client.Dial(ctx, local(s.port.Client()), replyTimeout); err != nil && (ctx.Err() != nil || end.Passed()) {
 			return nil, err
 		}
@@ -115,7 +116,7 @@ func (s *socket) Reset(met []int, b *busgen.Bindings) error {
 
 // answer completes the node's handshake with an actor. It drops the links that the node has dialed before its reset.
 func (s *socket) answer(a int, b *busgen.Bindings) error {
-	end := clock.In(replyTimeout)
+	end := clock.Self().Limit(s.ctx, replyTimeout)
 	for first := make(bus.View, bus.HeaderLen); s.ctx.Err() == nil; {
 		_ = s.actors[a].SetDeadline(end.Time()) // here and below, it fails only on a closed socket
 		c, err := s.actors[a].Accept()

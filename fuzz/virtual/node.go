@@ -113,7 +113,7 @@ func (n *Node) noteExit(p *process) {
 		n.stopListening()
 	}
 	n.killChildren()
-	timeout, stop := clock.Timeout(busyFactor * w.config.TurnLimit)
+	timeout, stop := clock.In(unseenFactor * w.config.TurnLimit).Timer()
 	defer stop()
 	select {
 	case <-n.ended:

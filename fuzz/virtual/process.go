@@ -53,7 +53,7 @@ func (w *World) awaitReadable(fd int) bool {
 
 // await repeats a wait of one slice, which only the machine can prolong, until it succeeds. It returns false at last, or when the world ends.
 func (w *World) await(wait func() bool) bool {
-	for range busyFactor * w.config.TurnLimit / realSlice {
+	for range unseenFactor * w.config.TurnLimit / realSlice {
 		if wait() {
 			return true
 		}
@@ -98,12 +98,13 @@ const packetNoteLength = 2 + bus.HeaderLen
 
 // awaitReport reads the report with which a process ends its turn. If the process has ended, the length is not that of a report.
 func (w *World) awaitReport(p *process, report []byte) (length int, _ error) {
-	turn, sliceBegan := slowTurn{limit: w.config.TurnLimit}, time.Now()
+	var turn *slowTurn // nil during the first slice
+	began := time.Now()
 	for {
 		length, err := retry(func() (int, error) { return unix.Read(p.conn, report) })
 		switch {
 		case length == clockNoteLength:
-			turn.readClock = turn.last
+			turn.noteClockRead()
 		case length == packetNoteLength:
 			w.notePacket(p.node, binary.BigEndian.Uint16(report), report[2:])
 		case !errors.Is(err, unix.EAGAIN):
@@ -111,13 +112,11 @@ func (w *World) awaitReport(p *process, report []byte) (length int, _ error) {
 		case w.ctx.Err() != nil:
 			return 0, w.ctx.Err()
 		}
-		if length > 0 && time.Since(sliceBegan) < realSlice {
-			continue
+		if turn == nil && time.Since(began) >= realSlice {
+			turn = newSlowTurn(p.pid, w.config.TurnLimit)
 		}
-		sliceBegan = time.Now()
-		turn.note(usageOf(p.pid))
-		if stalls, loops := turn.ruling(); stalls {
-			return 0, &StallError{p.node, loops}
+		if turn != nil && turn.end.Passed() {
+			return 0, &StallError{p.node, turn.loops()}
 		}
 	}
 }

@@ -1,16 +1,12 @@
 package virtual
 
 import (
-	"bytes"
 	"errors"
-	"fmt"
-	"os"
-	"path/filepath"
-	"strconv"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
 // This file decides when a server that does not end its turn in virtual time counts as stalled or as hanging. All fuzzers follow this rule.
@@ -43,76 +39,34 @@ func Halted(err error, sought failure.Signature) *record.Violation {
 	return v
 }
 
-// busyFactor is the factor by which a wait may exceed its limit while the machine's load holds the process up.
-const busyFactor = 12
+// unseenFactor is how many times the limit of a turn a wait may take in real time, if the process that it waits for is not known yet, or no longer.
+const unseenFactor = 12
 
-// slowTurn tracks a turn that has lasted longer than one slice of real time. The process is sampled at the end of each slice.
+// slowTurn tracks a turn that has lasted longer than one slice of real time.
 type slowTurn struct {
 	limit time.Duration
-	// took is the total time of the turn's slices. asleep is the time of the slices in which the process was neither running nor waiting for a
-	// processor or the disk.
-	took, asleep time.Duration
-	// starved is the time since the process has last used the processor.
-	starved time.Duration
-	// first and last are the processor time of the process at the end of the first slice and of the latest.
-	first, last time.Duration
-	// readClock is the process's processor time when it was last known to read the virtual clock, which stands still during a turn.
+	watch clock.Stopwatch
+	end   clock.Deadline
+	// readClock is the process's processor time in this turn when it was last known to read the virtual clock, which stands still during a turn.
 	readClock time.Duration
 }
 
-// note adds a slice. u is the usage of the process at the end of that slice.
-func (t *slowTurn) note(u usage) {
-	if t.took == 0 {
-		t.first, t.readClock = u.used, u.used
-	}
-	if u.used > t.last {
-		t.starved = 0
-	}
-	t.took, t.starved, t.last = t.took+realSlice, t.starved+realSlice, u.used
-	if !u.heldUp {
-		t.asleep += realSlice
+func newSlowTurn(pid int, limit time.Duration) *slowTurn {
+	meter := clock.NewMeter(func() []int { return []int{pid} })
+	watch := meter.Start() // it reads the meter, so that earlier turns do not count
+	return &slowTurn{limit: limit, watch: watch, end: meter.In(limit)}
+}
+
+// noteClockRead is called when the process says that it keeps reading the clock. A nil slowTurn ignores that.
+func (t *slowTurn) noteClockRead() {
+	if t != nil {
+		t.readClock = t.watch.Used()
 	}
 }
 
-// ruling says whether the turn is given up as a stall, and whether the process is in a busy loop. The time that a process waits for a busy machine
-// does not count, so the load does not change the ruling. Only a process that gets no time at all is given up, after busyFactor times the limit.
-func (t *slowTurn) ruling() (stalls, loops bool) {
-	used := t.last - t.first
-	if t.took >= t.limit && used >= t.limit/2 {
-		waitsForClock := t.last-t.readClock < used/2
-		return true, !waitsForClock
-	}
-	return t.asleep >= t.limit || t.starved >= busyFactor*t.limit, false
-}
-
-// usage is what a process takes from the machine.
-type usage struct {
-	// used is the processor time of all its threads.
-	used time.Duration
-	// heldUp is set if one of the threads is running, or is waiting for a processor or the disk.
-	heldUp bool
-}
-
-// usageOf is zero for a process that /proc does not show.
-func usageOf(pid int) (u usage) {
-	// These are the indexes of the fields of a stat file, counted after the name. The file's times are in ticks, whose length is the same on all
-	// architectures.
-	const (
-		state, userTime, systemTime = 0, 11, 12
-		tick                        = 10 * time.Millisecond
-	)
-	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid)) // the pattern is valid
-	for _, file := range threads {
-		text, _ := os.ReadFile(file) // the thread may have ended
-		fields := bytes.Fields(text[bytes.LastIndexByte(text, ')')+1:])
-		if len(fields) <= systemTime {
-			continue
-		}
-		u.heldUp = u.heldUp || bytes.ContainsAny(fields[state], "RD")
-		for _, field := range fields[userTime : systemTime+1] {
-			ticks, _ := strconv.Atoi(string(field)) // the kernel writes a number
-			u.used += time.Duration(ticks) * tick
-		}
-	}
-	return u
+// loops reports whether a process that has missed the limit is in a busy loop. It is not if it has mostly slept, or has waited for the clock.
+func (t *slowTurn) loops() bool {
+	used := t.watch.Used()
+	waitsForClock := used-t.readClock < used/2
+	return used >= t.limit/2 && !waitsForClock
 }

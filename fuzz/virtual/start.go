@@ -88,7 +88,7 @@ func (s *start) AwaitReady(ctx context.Context, addr netip.AddrPort, ended <-cha
 			n.server = w.admit(n)
 		case s.hasRealPort && accepts(ctx, addr):
 			return errIgnoresLibrary
-		case s.hasRealPort && ctx.Err() != nil, waited >= busyFactor*w.config.TurnLimit:
+		case s.hasRealPort && ctx.Err() != nil, waited >= unseenFactor*w.config.TurnLimit:
 			w.fail(ErrStalled)
 		}
 	}

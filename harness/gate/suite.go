@@ -130,7 +130,14 @@ func (s *Suite) bindForFuzzing() {
 }
 
 // Context returns a context that carries the suite's probe results, for [feature.Of] and [feature.Start].
-func (s *Suite) Context(ctx context.Context) context.Context { return feature.With(ctx, &s.probes) }
+// Its limits are multiplied by the suite's slowdown, once that is known.
+func (s *Suite) Context(ctx context.Context) context.Context {
+	factor := s.opts.Slowdown
+	if s.Probed != nil {
+		factor = s.Probed.Slowdown
+	}
+	return feature.With(slowdown.With(ctx, factor), &s.probes)
+}
 
 // ReferenceKind says whether the reference is a recording, a trusted live server, or another build (--new).
 func (s *Suite) ReferenceKind() refkind.Kind {
@@ -215,8 +222,7 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 		ctx, cancel = context.WithTimeoutCause(ctx, r.MaxTime, errMaxTime)
 		defer cancel()
 	}
-	ctx, stop := slowdown.Watch(slowdown.With(s.Context(ctx), s.Slowdown()))
-	defer stop()
+	ctx = s.Context(ctx)
 	if cases = s.Lay(cases); r.Extend != nil {
 		cases = r.Extend(ctx, s.Oracle, s.Target, cases)
 	}

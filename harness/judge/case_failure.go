@@ -17,7 +17,7 @@ import (
 type incident struct {
 	Shown
 	step *verdict.Step
-	// timing is set if a busy machine may have caused the failure, as with a timeout.
+	// timing is set if a busy machine may have caused the failure, as with a timeout or a kill for lack of memory.
 	timing bool
 	// byReference is set if the node that has failed is one of the reference's in the target's mixed cluster.
 	byReference bool
@@ -34,7 +34,8 @@ func failures(r *verdict.Result, side verdict.Source) (out []incident) {
 		case !a.ServerFailed() || st.Verdict == verdict.Known:
 			continue
 		default:
-			f.Failure, f.timing = SignatureOf(r, st, side), a.Fault.Timing
+			f.Failure = SignatureOf(r, st, side)
+			f.timing = a.Fault.Timing || f.Failure.LackedMemory()
 			f.byReference = cmp.Or(r.Sides[side], new(verdict.Side)).RanReference(a.Fault.Node)
 		}
 		out = append(out, f)

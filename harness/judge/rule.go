@@ -105,6 +105,9 @@ func Rule(t Table, p Policy) (tally Tally, more Request) {
 		tally, more = t.askAuthority(p)
 	}
 	tally, more = t.bySignature(p, tally, more)
+	if tally.Ruling == Confirmed && t.mayBeTheMachines(p, tally) {
+		tally.Ruling = Unconfirmed
+	}
 	if t.Closed && more != (Request{}) {
 		tally.OutOfTime, more = true, Request{}
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/tests/fuzztest"
@@ -83,8 +82,7 @@ func TestLostPushIsADifference(t *testing.T) {
 				}()
 				return n
 			})
-			ctx, stop := slowdown.Watch(t.Context())
-			defer stop()
+			ctx := t.Context()
 			res := runner.Run(ctx, cases[0], runner.Config{Target: target, Mode: verdict.Strict, SkipEnd: true})
 			last := res.Steps[len(res.Steps)-1].Target
 			if res.Verdict != want || last.Fault != nil || want == verdict.Fail && !slices.Equal(last.Lines, []string{"nothing"}) {

@@ -25,7 +25,7 @@ const settleTime = 3 * time.Second
 // five seconds, and a replica connects once a second.
 const transferTime = 12 * time.Second
 
-// settling tracks how long to wait for the snapshots of two sides to agree. Its times are measured from the first snapshot.
+// settling tracks how long to wait for the snapshots of two sides to agree. Its times are the nodes' own, and are measured from the first snapshot.
 type settling struct {
 	// transferred is when the target alone was last seen in a transfer, such as a full synchronization. Its facts need time to settle after that.
 	transferred time.Duration
@@ -52,7 +52,7 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *verb.Reading) 
 	facts := &state.Comparison{Redials: r.traits.Redials(), Timed: r.traits.TimedCounters()}
 	r.facts = nil
 	defer func() { r.res.Facts.Merge(facts.Tally()) }()
-	begun := clock.Start()
+	var begun clock.Stopwatch // it starts at the first disagreement
 	var wait settling
 	for interval := firstPoll; ; interval = min(2*interval, slowestPoll) {
 		step, seen := r.lockstep(ctx, phase, op)
@@ -70,11 +70,18 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *verb.Reading) 
 		if step.Oracle != nil {
 			step.Oracle.Lines = step.Want
 		}
-		limit := wait.limit(ctx, begun.Elapsed(), facts.TargetTransfers())
+		if agreed {
+			return step, seen
+		}
+		if interval == firstPoll {
+			begun = r.sides.Stopwatch(ctx)
+		}
+		elapsed := begun.Elapsed()
+		limit := wait.limit(ctx, elapsed, facts.TargetTransfers())
 		if r.cfg.Oracle == r.cfg.Reused && step.Oracle != nil || r.cfg.Proven.differsEverywhere(step) {
 			limit /= 10
 		}
-		if agreed || begun.Elapsed() > limit {
+		if elapsed > limit {
 			return step, seen
 		}
 		select {

@@ -1,12 +1,16 @@
 // Package clock is the time of the servers that a context belongs to, and the goroutines that wait for them. That is real time, unless they run
 // in virtual time, where the goroutines take turns with the servers.
 //
-// A limit on a server must leave out the time in which slotdiff itself stands still. Use [In], [Start], [Timeout], [WithTimeout] and [Conn] for it, and
-// package time for slotdiff's own budgets:
+// Every limit on a server is a [Deadline], which counts the server's own time. It leaves out the time in which the server is ready to run and the
+// machine holds it up, and the time in which slotdiff itself stands still:
 //
-//	for end := clock.In(limit); !end.Passed(); {
+//	for end := clock.Limit(ctx, 5*time.Second, node.Addr()); !end.Passed(); {
 //		...
 //	}
+//
+// The deadlines of a socket are such limits too ([Conn]). Drivers say which processes a server has ([Meter]). Where they cannot, as for a server that
+// somebody else has started, or on a system without Linux's /proc, a limit leaves out only the standstills. Use package time for slotdiff's own
+// budgets.
 package clock
 
 import (

@@ -2,127 +2,128 @@ package clock
 
 import (
 	"context"
-	"errors"
-	"sync"
+	"net/netip"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
-// running returns the time by which limits are measured. Only the difference of two such times has a meaning.
-func (t Time) running() time.Time {
-	if t.IsVirtual() {
-		return t.virtual.Now()
-	}
-	now, stood := standstills.read()
-	return now.Add(-stood)
-}
-
-// Stopwatch measures how long a server takes. It leaves out standstills.
-type Stopwatch struct {
-	on    Time
-	began time.Time
-}
-
-// Start starts a stopwatch.
-func (t Time) Start() Stopwatch { return Stopwatch{t, t.running()} }
-
-// Start is [Time.Start] in real time.
-func Start() Stopwatch { return Time{}.Start() }
-
-// Elapsed returns the time since the start.
-func (s Stopwatch) Elapsed() time.Duration { return s.on.running().Sub(s.began) }
-
-// Deadline is the end of a wait for a server. It moves later by each standstill. The zero value has passed.
+// Deadline is the end of a wait for some servers. It passes when their [Stopwatch] has reached its length, so it moves later while the machine holds
+// them up. For example, with a limit of one second, a server that sleeps misses it after one second, however busy the machine is. One that loops
+// misses it after a second of processor time, which may take twenty on a busy machine.
+//
+// The zero value has passed.
 type Deadline struct {
-	on  Time
-	end time.Time
+	watch  Stopwatch
+	length time.Duration
 }
 
-// In returns the deadline that is d from now.
-func (t Time) In(d time.Duration) Deadline { return Deadline{t, t.running().Add(d)} }
+const (
+	// look is how often a server is looked at while it is being held up beyond the real time of its limit.
+	look = 50 * time.Millisecond
+	// maxHeldUp is by how much the machine can prolong a wait, so that every wait ends.
+	maxHeldUp = 5 * time.Minute
+)
+
+// Limit returns the deadline for something that the server at an address must do within d of its own time. --slowdown multiplies d.
+func Limit(ctx context.Context, d time.Duration, server netip.AddrPort) Deadline {
+	return Of(ctx).In(slowdown.Limit(ctx, d)).watching(metersAt(ctx, server))
+}
+
+// ClusterLimit is [Limit] for something that needs several servers, or slotdiff's own puppets, relays or clients.
+func ClusterLimit(ctx context.Context, d time.Duration, servers ...netip.AddrPort) Deadline {
+	return Of(ctx).In(slowdown.Limit(ctx, d)).And(ctx, servers...)
+}
+
+// Limit is the function [Limit] for the meter's server, in real time. The server need not have an address.
+func (m *Meter) Limit(ctx context.Context, d time.Duration) Deadline {
+	return m.In(slowdown.Limit(ctx, d))
+}
+
+// In returns the deadline that is d of the server's own time from now.
+func (m *Meter) In(d time.Duration) Deadline { return In(d).watching([]*Meter{m}) }
+
+// In returns the deadline that is d from now, and that only a standstill moves. It is for a time that is meant to pass, and for a wait whose process
+// slotdiff cannot see, such as one for the container engine.
+func (t Time) In(d time.Duration) Deadline { return Deadline{t.Start(), d} }
 
 // In is [Time.In] in real time.
 func In(d time.Duration) Deadline { return Time{}.In(d) }
 
-// At returns the deadline for a real time, as a [net.Conn] is given one. The zero time gives the zero deadline.
-func At(t time.Time) Deadline {
-	if t.IsZero() {
-		return Deadline{}
-	}
-	_, stood := standstills.read()
-	return Deadline{end: t.Add(-stood)}
+// And returns the deadline as a [ClusterLimit] that also watches some more servers from now on.
+func (d Deadline) And(ctx context.Context, servers ...netip.AddrPort) Deadline {
+	return d.watching(withSelf(metersAt(ctx, servers...)))
 }
 
-// Time is the inverse of [At], as of now.
-func (d Deadline) Time() time.Time {
-	if d.end.IsZero() {
-		return time.Time{}
+// Anew returns a deadline on the same servers that is length from now.
+func (d Deadline) Anew(length time.Duration) Deadline {
+	var same []*Meter
+	for _, server := range d.watch.servers {
+		same = append(same, server.meter)
 	}
-	_, stood := standstills.read()
-	return d.end.Add(stood)
+	return d.watch.on.In(length).watching(same)
 }
 
-// Left returns the time that is left, unless there is another standstill. It is not positive once the deadline has passed.
-func (d Deadline) Left() time.Duration { return d.end.Sub(d.on.running()) }
+func (d Deadline) watching(servers []*Meter) Deadline {
+	if d.length > 0 {
+		d.watch = d.watch.watching(servers, min(stale, max(fresh, d.length/2)))
+	}
+	return d
+}
+
+// Later returns the deadline with more time.
+func (d Deadline) Later(by time.Duration) Deadline { return Deadline{d.watch, d.length + by} }
+
+// Stopwatch returns the stopwatch that has run since the start.
+func (d Deadline) Stopwatch() Stopwatch { return d.watch }
+
+// IsZero reports whether d is the zero value.
+func (d Deadline) IsZero() bool { return d.watch.began.IsZero() }
+
+// Left returns how long to wait before asking again, because the deadline may move meanwhile. It is not positive once the deadline has passed.
+func (d Deadline) Left() time.Duration {
+	if d.IsZero() {
+		return 0
+	}
+	known := d.watch.lap(Forever) // a new reading could only add time
+	inRealTime := d.length - known.real
+	if inRealTime > 0 {
+		return max(inRealTime, d.length-known.own)
+	}
+	if len(d.watch.servers) == 0 || -inRealTime > maxHeldUp {
+		return inRealTime
+	}
+	now := d.watch.lap(fresh)
+	left := d.length - now.own
+	if left > 0 || now.waits {
+		return max(left, look)
+	}
+	return left
+}
 
 // Passed reports whether no time is left.
 func (d Deadline) Passed() bool { return d.Left() <= 0 }
 
-// Timeout returns a channel that is closed after d of real time without standstills, unless stop is called before.
-func Timeout(d time.Duration) (passed <-chan struct{}, stop func()) {
-	c := make(chan struct{})
-	return c, afterFunc(d, func() { close(c) })
+// Time returns the real time at which to ask again, as a [net.Conn] takes it. It is zero for the zero deadline.
+func (d Deadline) Time() time.Time {
+	if d.IsZero() {
+		return time.Time{}
+	}
+	return time.Now().Add(d.Left())
 }
 
-// afterFunc is [time.AfterFunc] without standstills.
-func afterFunc(d time.Duration, f func()) (stop func()) {
-	var (
-		mu      sync.Mutex // guards timer and stopped
-		timer   *time.Timer
-		stopped bool
-	)
-	mu.Lock()
-	defer mu.Unlock()
-	end := In(d)
-	timer = time.AfterFunc(d, func() {
-		mu.Lock()
-		defer mu.Unlock()
-		switch left := end.Left(); {
-		case stopped:
-		case left > 0:
-			timer.Reset(left)
-		default:
-			f()
+// Await calls read with the time that is left. If read times out and the deadline has moved meanwhile, Await calls read again.
+func (d Deadline) Await[T any](ctx context.Context, timedOut func(error) bool, read func(context.Context, time.Duration) (T, error)) (T, error) {
+	for left := d.Left(); ; {
+		if len(d.watch.servers) == 0 {
+			left = min(left, longestPoll) // a socket would make a limit on its peer of anything longer
 		}
-	})
-	return func() {
-		mu.Lock()
-		defer mu.Unlock()
-		stopped = true
-		timer.Stop()
+		v, err := read(ctx, left)
+		if !timedOut(err) || ctx.Err() != nil {
+			return v, err
+		}
+		if left = d.Left(); left <= 0 {
+			return v, err
+		}
 	}
-}
-
-// WithTimeout is [context.WithTimeout] without standstills. The context does not state its deadline, because that may move. A context that is derived
-// from it has [context.DeadlineExceeded] only as its cause.
-func WithTimeout(parent context.Context, d time.Duration) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancelCause(parent)
-	expire := func() { cancel(context.DeadlineExceeded) }
-	if d <= 0 {
-		expire()
-	}
-	stop := afterFunc(d, expire)
-	return timeoutContext{ctx}, func() {
-		stop()
-		cancel(nil)
-	}
-}
-
-type timeoutContext struct{ context.Context }
-
-func (c timeoutContext) Err() error {
-	err := c.Context.Err()
-	if err != nil && errors.Is(context.Cause(c.Context), context.DeadlineExceeded) {
-		return context.DeadlineExceeded
-	}
-	return err
 }

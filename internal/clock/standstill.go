@@ -11,7 +11,7 @@ import (
 const (
 	// heartbeat is how often a watched process shows that it runs.
 	heartbeat = 50 * time.Millisecond
-	// minStandstill is the shortest gap between two heartbeats that is a standstill. A shorter one is the machine's load, which package slowdown measures.
+	// minStandstill is the shortest gap between two heartbeats that is a standstill. A shorter one is the machine's load, which a [Meter] measures.
 	minStandstill = 5 * heartbeat
 )
 

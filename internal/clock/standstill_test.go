@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,6 +29,8 @@ type pipe struct {
 
 type onlyTCP struct{ socket }
 
+func (pipe) SyscallConn() (syscall.RawConn, error) { return nil, errors.ErrUnsupported }
+
 func newPipe() (ours, theirs net.Conn) {
 	ours, theirs = net.Pipe()
 	return Conn(pipe{Conn: ours}), theirs
@@ -37,8 +40,8 @@ func newPipe() (ours, theirs net.Conn) {
 func TestLimitsLeaveOutAStandstill(t *testing.T) {
 	const limit, before = 10 * time.Second, 4 * time.Second
 	waits := map[string]func(t *testing.T){
-		"Timeout": func(*testing.T) {
-			passed, stop := Timeout(limit)
+		"Timer": func(*testing.T) {
+			passed, stop := In(limit).Timer()
 			defer stop()
 			<-passed
 		},

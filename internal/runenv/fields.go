@@ -27,12 +27,6 @@ type Scheduler interface {
 	AwaitReady(ctx context.Context, addr netip.AddrPort, ended <-chan struct{}) error
 }
 
-// LoadMeter measures how busy the machine is.
-type LoadMeter interface {
-	// Lost returns the total time for which a process that was ready to run has had no processor.
-	Lost() time.Duration
-}
-
 // WaitList lists what slotdiff is currently waiting for, so that a progress line can show it. It is a *slowdown.Waits.
 type WaitList interface {
 	// Begin lists a wait until end is called. what completes the phrase "waiting for ..." in a progress line.

@@ -25,8 +25,6 @@ type Env struct {
 
 	// Slowdown is the factor by which time limits are stretched. Zero means that nobody has chosen one (slowdown.With).
 	Slowdown int
-	// Load moves deadlines while the machine is busy. If it is nil, deadlines are fixed (slowdown.Watch).
-	Load LoadMeter
 	// Waits lists what slotdiff is waiting for, so that a progress line can show it. It may be nil (slowdown.WithWaits).
 	Waits WaitList
 

@@ -1,5 +1,6 @@
-// Package slowdown says how many times longer than usual slotdiff waits for a slow server or on a busy machine. It stretches only
-// limits, which a server that is right never uses up, and no time that a case lets pass on purpose.
+// Package slowdown says how many times longer than usual slotdiff waits for a slow server. It stretches only limits, which a server that is right
+// never uses up, and no time that a case lets pass on purpose. A busy machine needs no factor, because limits count a server's own time (package
+// clock).
 //
 // A context can also list what slotdiff is waiting for, so that a progress line can say so ([Waits]).
 package slowdown

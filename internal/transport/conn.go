@@ -128,7 +128,7 @@ func (c *conn) interrupted(deadline clock.Deadline) error {
 	switch {
 	case c.closed:
 		return net.ErrClosed
-	case deadline != clock.Deadline{} && deadline.Passed():
+	case !deadline.IsZero() && deadline.Passed():
 		return os.ErrDeadlineExceeded
 	}
 	return nil
@@ -182,8 +182,8 @@ func (c *conn) enqueue(p []byte) bool {
 	if by := c.writeBy.Time(); !by.IsZero() && by.Before(until) {
 		until = by
 	}
-	for !c.ready.Load() && c.interrupted(clock.At(until)) == nil {
-		c.await(until)
+	for end := clock.OnPeerUntil(c, until); !c.ready.Load() && c.interrupted(end) == nil; {
+		c.await(end.Time())
 	}
 	if c.ready.Load() || c.closed || c.queued+len(p) > maxQueued {
 		return false
@@ -210,7 +210,7 @@ func (c *conn) setDeadline(field *clock.Deadline, t time.Time, set func(time.Tim
 	if c.ready.Load() && c.err == nil {
 		return set(t)
 	}
-	*field = clock.At(t)
+	*field = clock.OnPeerUntil(c, t)
 	c.wake()
 	return nil
 }

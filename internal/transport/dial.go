@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/runenv"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
 // Dialer connects to a server without waiting. The nil value stands for TCP. A simulation uses a Dialer to do without sockets,
@@ -40,23 +41,23 @@ func CloseWith(ctx context.Context, c io.Closer) (stop func() bool) {
 	return context.AfterFunc(ctx, func() { c.Close() })
 }
 
-// Dial opens a connection within timeout. If the connection is [Simulated], timeout also limits each read.
+// Dial opens a connection within timeout, which --slowdown multiplies. If the connection is [Simulated], timeout also limits each read.
 func Dial(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.Conn, error) {
 	if f := DialerIn(ctx); f != nil {
 		c, err := f(addr)
 		if s, ok := c.(Simulated); ok {
-			s.Bind(ctx, timeout)
+			s.Bind(ctx, slowdown.Limit(ctx, timeout))
 		}
 		return c, err
 	}
 	return DialTCP(ctx, addr, timeout)
 }
 
-// DialTCP is [Dial] without a [Dialer]. The timeout and the connection's deadlines leave out the time in which slotdiff stands still.
+// DialTCP is [Dial] without a [Dialer]. The timeout and the connection's deadlines count the server's own time.
 func DialTCP(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.Conn, error) {
 	// TCP keep-alives are off: on loopback a peer cannot vanish silently, and enabling them costs four system calls.
-	d := net.Dialer{Timeout: timeout, KeepAlive: -1}
-	for end := clock.In(timeout); ; {
+	d := net.Dialer{Timeout: slowdown.Limit(ctx, timeout), KeepAlive: -1}
+	for end := clock.Limit(ctx, timeout, addr); ; {
 		c, err := resources.Noted(d.DialContext(ctx, "tcp", addr.String()))
 		if err == nil {
 			return clock.Conn(c), nil

@@ -45,6 +45,8 @@ type box struct {
 	inside string    // the same directory, as the server sees it
 	conf   string    // a file name unique on this machine, which identifies the box that a server runs in
 	out    logWriter // the output of a guest
+	// meter measures the own time of the server. Each start of a process replaces it.
+	meter *clock.Meter
 
 	mu      sync.Mutex
 	running bool
@@ -53,6 +55,7 @@ type box struct {
 	client  idleClient    // the only connection to an idle server; a former node no longer listens
 	leave   func()        // releases its ports
 	exec    string        // the engine's id for a guest's process
+	frozen  bool          // slotdiff has paused the server
 	outMark int           // where the output of the current node's server begins
 	// crashedBy replaces the exit status unless it is zero; see [box.finishCrash].
 	crashedBy syscall.Signal
@@ -72,8 +75,10 @@ func (b *box) confPath() string { return b.inside + "/" + b.conf }
 func (b *box) start(ctx context.Context) error {
 	b.mu.Lock()
 	b.running, b.crashedBy = true, 0
+	b.frozen = false
 	b.done = make(chan struct{})
 	b.mu.Unlock()
+	b.meter = b.newMeter()
 	start := b.c.Start
 	if b.guest {
 		start = b.startGuest
@@ -152,6 +157,9 @@ func (b *box) remove() (err error) {
 // freeze stops or continues the server. The engine's own pause sometimes fails on a busy machine, so Redis gets a signal instead. A custom
 // server is paused through the engine, because a signal reaches only the first process, which may be a wrapper.
 func (b *box) freeze(ctx context.Context, stop bool) (err error) {
+	b.mu.Lock()
+	b.frozen = stop
+	b.mu.Unlock()
 	api, id := b.d.eng.api, b.c.GetContainerID()
 	switch {
 	case b.guest && stop:

@@ -10,7 +10,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
@@ -26,6 +25,8 @@ type node struct {
 	box           *box // written only by start
 
 	paused bool // guarded by Ops
+	// unregister ends the measuring of the server at the node's ports. It is nil before the first start, and guarded by Ops.
+	unregister func()
 
 	mu      sync.Mutex
 	wanted  bool            // the server was stopped on purpose
@@ -37,7 +38,7 @@ type node struct {
 }
 
 func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
-	ctx, cancel := clock.WithTimeout(ctx, d.opt.StartTimeout)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(d.nodes.Closing, cancel)()
 	return launch.Start(spec, func() (*node, error) { return d.startOnce(ctx, spec) })
@@ -77,6 +78,8 @@ func (n *node) prepare(spec oracle.NodeSpec) error {
 
 // occupy runs the node in an idle server's box if one still works, and otherwise in a new one.
 func (n *node) occupy(ctx context.Context, spec oracle.NodeSpec) error {
+	ctx, cancel := n.d.engineLimit(ctx)
+	defer cancel()
 	for b := n.d.takeIdle(spec.Shared); b != nil; b = n.d.takeIdle(spec.Shared) {
 		n.box = b
 		if err := b.leaveIdle(ctx, func() error { return n.prepare(spec) }); err == nil {
@@ -112,9 +115,13 @@ func (n *node) occupy(ctx context.Context, spec oracle.NodeSpec) error {
 
 // verify waits until the server is ready, and checks that the server that answers on the port is the one in this container.
 func (n *node) verify(ctx context.Context) error {
+	meter := n.box.meter
+	ctx, cancel := n.Starting(ctx, meter, n.d.opt.StartTimeout)
+	defer cancel()
 	n.mu.Lock()
+	n.unregister = meter.Serve(n.Addr(), n.BusAddr())
 	n.done = n.box.doneChan()
-	n.reports = crash.NewWatcher(n.box.written(n.started), n.done)
+	n.reports = crash.NewWatcher(meter, n.box.written(n.started), n.done)
 	n.mu.Unlock()
 	log := func() string {
 		log := n.box.log()
@@ -242,14 +249,16 @@ func (n *node) Restart(ctx context.Context) error {
 	if err := n.kill(); err != nil {
 		return err
 	}
-	ctx, cancel := clock.WithTimeout(transport.With(ctx, n.TLS), slowdown.Limit(ctx, n.d.opt.StartTimeout))
+	ctx, cancel := context.WithCancel(transport.With(ctx, n.TLS))
 	defer cancel()
 	defer context.AfterFunc(n.d.nodes.Closing, cancel)()
 	n.mu.Lock()
 	n.wanted = false
 	n.mark, n.started = len(n.box.log()), time.Now()
 	n.mu.Unlock()
-	if err := n.box.start(ctx); err != nil {
+	limited, stop := n.d.engineLimit(ctx)
+	defer stop()
+	if err := n.box.start(limited); err != nil {
 		return n.Failed("start", err)
 	}
 	return n.verify(ctx)
@@ -293,6 +302,9 @@ func (n *node) stop(reuse bool) error {
 		return nil
 	}
 	defer n.Forget()
+	if n.unregister != nil {
+		defer n.unregister()
+	}
 	n.mu.Lock()
 	if n.box != nil {
 		n.lastLog = n.box.log()
@@ -318,8 +330,8 @@ func (n *node) stop(reuse bool) error {
 
 // retire turns the node's server into an idle one, which keeps its ports until it is reused or removed.
 func (n *node) retire() error {
-	// This is enough on a busy machine. A hung or hostile server is not worth a longer wait.
-	ctx, cancel := clock.WithTimeout(n.d.nodes.Closing, 2*time.Second)
+	// A hung or hostile server is not worth a longer wait.
+	ctx, cancel := n.box.meter.In(2 * time.Second).Context(n.d.nodes.Closing)
 	defer cancel()
 	return n.box.becomeIdle(ctx, n.Addr(), n.ReleasePorts)
 }

@@ -183,7 +183,7 @@ func TestWatcher(t *testing.T) {
 	panicked := fixture(t, "rust-thread")
 	cut := strings.Index(panicked, "bus::process")
 	pieces := []string{"ready\n", panicked[:cut], "", panicked[cut:], "", panicked, fixture(t, "ubsan-stack") + "panic: only a word\n"}
-	w := NewWatcher(func() (piece string) {
+	w := NewWatcher(nil, func() (piece string) {
 		if len(pieces) > 0 {
 			piece, pieces = pieces[0], pieces[1:]
 		}
@@ -206,7 +206,7 @@ func TestWatcher(t *testing.T) {
 func TestWatcherLeavesAnEndedProcessToItsExit(t *testing.T) {
 	ended := make(chan struct{})
 	close(ended)
-	if r := NewWatcher(func() string { return fixture(t, "go-nil") }, ended).Next(); r != nil {
+	if r := NewWatcher(nil, func() string { return fixture(t, "go-nil") }, ended).Next(); r != nil {
 		t.Errorf("got %s", r.Key())
 	}
 }

@@ -26,8 +26,9 @@ func Survived(node any) *Report {
 
 // Watcher finds reports in the output of one running process. It is safe for concurrent use.
 type Watcher struct {
-	more  func() string
-	ended <-chan struct{}
+	server *clock.Meter
+	more   func() string
+	ended  <-chan struct{}
 
 	mu      sync.Mutex
 	partial string // the last line, until it is complete
@@ -36,8 +37,8 @@ type Watcher struct {
 }
 
 // NewWatcher returns a watcher for a process. more returns what it has printed since the previous call.
-func NewWatcher(more func() string, ended <-chan struct{}) *Watcher {
-	return &Watcher{more: more, ended: ended, seen: map[string]bool{}}
+func NewWatcher(server *clock.Meter, more func() string, ended <-chan struct{}) *Watcher {
+	return &Watcher{server: server, more: more, ended: ended, seen: map[string]bool{}}
 }
 
 const (
@@ -53,7 +54,7 @@ func (w *Watcher) Next() *Report {
 	defer w.mu.Unlock()
 	text, before := w.partial, ""
 	var reports []*Report
-	for deadline := clock.In(patience); ; {
+	for deadline := w.server.In(patience); ; {
 		text += w.more()
 		complete := strings.LastIndexByte(text, '\n') + 1
 		if w.partial = text[complete:]; len(w.partial) > maxLine {

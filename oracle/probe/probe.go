@@ -18,6 +18,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -58,7 +59,7 @@ func ClientOver(t *transport.TLS, addr netip.AddrPort) *redis.Client {
 		DisableIdentity: true,
 		ReadBufferSize:  bufferSize,
 		WriteBufferSize: bufferSize,
-		DialTimeout:     clock.Forever, // the dialer has a limit of its own, which leaves out standstills
+		DialTimeout:     clock.Forever, // the dialer has a limit of its own, which counts the server's own time
 		Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			c, err := transport.DialTCP(ctx, addr, 5*time.Second)
 			if err != nil {
@@ -74,7 +75,7 @@ func Ask(ctx context.Context, addr netip.AddrPort) (Info, error) {
 	c := ClientOver(transport.In(ctx), addr)
 	defer c.Close()
 	defer closeWith(ctx, c)()
-	return AskOver(ctx, c)
+	return AskOver(ctx, c.WithTimeout(slowdown.Limit(ctx, c.Options().ReadTimeout)))
 }
 
 // closeWith closes the client when the context ends, because go-redis would go on waiting for a reply.

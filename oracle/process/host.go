@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -40,6 +41,8 @@ type host struct {
 	dir string
 	in  io.WriteCloser
 	out *output
+	// meter measures the process, and so each of its servers.
+	meter *clock.Meter
 
 	partial []byte // an incomplete output line; used only by handleOutput
 
@@ -61,6 +64,7 @@ func (n *node) launchHosted(conf string) (*incarnation, error) {
 		}
 		inc := n.newIncarnation(h.cmd)
 		inc.host, inc.out = h, h.out
+		inc.measure(h.meter)
 		if n.startIn(h, inc, conf) {
 			return inc, nil
 		}
@@ -131,6 +135,7 @@ func (d *Driver) newHost() (h *host, err error) {
 	// A failure here means that the process has exited, which its goroutine notices.
 	_ = d.run.Record(h.dir, h.cmd.Process.Pid)
 	h.out = newOutput(out, h.handleOutput)
+	h.meter = clock.NewMeter(func() []int { return []int{h.cmd.Process.Pid} })
 	d.hosts = append(d.hosts, h)
 	d.hostGoroutines.Go(func() {
 		h.out.follow()

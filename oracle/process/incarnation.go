@@ -28,6 +28,10 @@ type incarnation struct {
 	ready chan struct{}  // closed when the log shows readyLine
 	done  chan struct{}  // closed when the process and its log have ended
 
+	// meter measures its own time, and unregister ends that for its ports.
+	meter      *clock.Meter
+	unregister func()
+
 	reports *crash.Watcher
 	ended   sync.Once
 	status  string // how it ended; valid once done is closed
@@ -51,6 +55,8 @@ type incarnation struct {
 	server   int            // the member of the family that answered; zero if unknown
 	err      error          // valid once done is closed
 	leftover error          // why some of the family survived; valid once done is closed
+	pids     []int          // the processes of the family when it had first answered; nil until a limit needs them
+	paused   bool           // slotdiff has stopped it
 	// sparesChildren is set if the processes that the server has forked are to outlive it.
 	sparesChildren bool
 }
@@ -167,6 +173,7 @@ func (inc *incarnation) runsDetached() bool {
 // finish records an incarnation's exit and closes done.
 func (inc *incarnation) finish(status string) {
 	inc.ended.Do(func() {
+		inc.unregister()
 		inc.node.CheckDisk()
 		inc.mu.Lock()
 		if !inc.wanted && !inc.asked {
@@ -208,7 +215,7 @@ func (inc *incarnation) kill() error {
 
 // awaitEnd waits for a server that was killed.
 func (inc *incarnation) awaitEnd(timeout time.Duration) error {
-	passed, stop := clock.Timeout(timeout)
+	passed, stop := inc.meter.In(timeout).Timer()
 	defer stop()
 	select {
 	case <-inc.done:
@@ -235,13 +242,16 @@ func (inc *incarnation) freeze(sig syscall.Signal) error {
 	if inc.hasEnded() {
 		return errNotRunning
 	}
+	inc.mu.Lock()
+	inc.paused = stop
+	inc.mu.Unlock()
 	if inc.family != nil {
 		return inc.family.Freeze(stop)
 	}
 	if !inc.signal(sig) {
 		return errNotRunning
 	}
-	for deadline := clock.In(5 * time.Second); !deadline.Passed(); time.Sleep(200 * time.Microsecond) {
+	for deadline := inc.meter.In(5 * time.Second); !deadline.Passed(); time.Sleep(200 * time.Microsecond) {
 		if p, ok := proc.Get(inc.cmd.Process.Pid); !ok || (p.State == 'T') == stop {
 			return nil
 		}

@@ -5,7 +5,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -70,7 +69,7 @@ func (inc *incarnation) terminate(limit time.Duration) {
 	} else if !inc.hasEnded() && (server == inc.cmd.Process.Pid || inc.family.Has(server)) {
 		_ = syscall.Kill(server, syscall.SIGTERM) // it may have ended just now
 	}
-	for end := clock.In(limit); !end.Passed(); {
+	for end := inc.meter.In(limit); !end.Passed(); {
 		select {
 		case <-inc.done:
 			return
@@ -80,7 +79,7 @@ func (inc *incarnation) terminate(limit time.Duration) {
 			continue
 		}
 		if _, runs := proc.Get(server); !runs {
-			server, end = 0, clock.In(wrapperExit)
+			server, end = 0, inc.meter.In(wrapperExit)
 		}
 	}
 }

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/slotdiff/slotdiff/internal/clock"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -102,7 +100,7 @@ func (d *Driver) startTrial(ctx context.Context) (*node, error) {
 
 // checkAlive finds out whether a server that has not described itself only lacks INFO, or has failed. It returns the failure, or nil.
 func (d *Driver) checkAlive(ctx context.Context, n *node) error {
-	limited, cancel := clock.WithTimeout(ctx, slowdown.Limit(ctx, d.opt.StartTimeout))
+	limited, cancel := n.Starting(ctx, n.current().meter, d.opt.StartTimeout)
 	defer cancel()
 	switch err := (launch.Wait{Addr: n.Addr(), HasPassword: launch.HasPassword(n.Directives), Ended: n.Done()}).Await(limited); {
 	case errors.Is(err, launch.ErrEnded):

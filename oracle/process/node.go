@@ -11,7 +11,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/runenv"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
@@ -56,11 +55,6 @@ func (n *node) newIncarnation(cmd *exec.Cmd) *incarnation {
 		n.CheckComplaint(p)
 		appendLog(p)
 	}
-	tail := n.log.Tail(inc.mark)
-	inc.reports = crash.NewWatcher(func() string {
-		inc.out.catchUp()
-		return tail()
-	}, inc.done)
 	return inc
 }
 
@@ -165,7 +159,7 @@ func (n *node) stop() error {
 
 // launch starts an incarnation and waits until it is ready and verified.
 func (n *node) launch(ctx context.Context) error {
-	ctx, cancel := clock.WithTimeout(transport.With(ctx, n.TLS), slowdown.Limit(ctx, n.d.opt.StartTimeout))
+	ctx, cancel := context.WithCancel(transport.With(ctx, n.TLS))
 	defer cancel()
 	defer context.AfterFunc(n.d.nodes.Closing, cancel)()
 	place := n.Place(n.Dir())
@@ -205,6 +199,7 @@ func (n *node) launch(ctx context.Context) error {
 		inc.family = family.Of(cmd.Process.Pid, n.Dir())
 	}
 	inc.out = newOutput(r, inc.onLog)
+	inc.measure(clock.NewMeter(inc.processes))
 	n.mu.Lock()
 	n.inc = inc
 	n.mu.Unlock()

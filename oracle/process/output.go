@@ -31,6 +31,7 @@ func (o *output) follow() {
 		return // r is closed
 	}
 	_ = conn.Read(func(fd uintptr) bool { return o.readAvailable(int(fd)) }) // fails when the deadline has passed
+	o.catchUp()                                                              // on a busy machine, it may pass before this goroutine has had its turn
 }
 
 // catchUp forwards the output that has been printed but not yet read.

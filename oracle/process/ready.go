@@ -20,6 +20,8 @@ const readyLine = "Ready to accept connections"
 
 // verify waits until the incarnation is ready, and checks that it is the server that answers on its port.
 func (n *node) verify(ctx context.Context, inc *incarnation) error {
+	ctx, cancel := n.Starting(ctx, inc.meter, n.d.opt.StartTimeout)
+	defer cancel()
 	await := n.awaitRedis
 	switch {
 	case inc.scheduler != nil:

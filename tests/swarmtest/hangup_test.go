@@ -5,7 +5,6 @@ package swarmtest
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
@@ -49,8 +48,7 @@ func TestHangUpWithACause(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			// A reply of 80 MB keeps the node from answering for seconds on a busy machine, and speed is not the question here.
-			res, err := p.Run(t.Context(), parse(t, text), drive.Options{Patience: time.Minute})
+			res, err := p.Run(t.Context(), parse(t, text), drive.Options{})
 			if err != nil || res.Violations != nil || res.Facts[outcome.NotPromised] == 0 {
 				t.Error(res.Violations, res.Facts, err)
 			}
@@ -71,7 +69,7 @@ func TestCountedOverflowExcusesOneConnection(t *testing.T) {
 	p := poolOf(t, s, nil)
 	overflow := lone + "master/d do SET {b}k @bytes:8000000\nmaster/d queue MULTI\n" + strings.Repeat("master/d queue GET {b}k\n", 10) + "master/d do EXEC\n"
 	for want, text := range []string{overflow, overflow + read} { // the first must leave no excuse to the second
-		res, err := p.Run(t.Context(), parse(t, text), drive.Options{Patience: time.Minute})
+		res, err := p.Run(t.Context(), parse(t, text), drive.Options{})
 		if v := res.Violations; err != nil || len(v) != want || want > 0 && !strings.Contains(v[0].Cause, "without a cause") {
 			t.Errorf("want %d violations: %v, %v", want, v, err)
 		}

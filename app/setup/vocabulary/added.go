@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -50,7 +49,7 @@ func repliesTo(ctx context.Context, d oracle.Driver, requests []string) map[stri
 	defer func() { _ = n.Stop() }() // the driver's Close reports a node that is left over
 	replies := map[string]resp.Value{}
 	for _, request := range requests {
-		conn, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, 5*time.Second))
+		conn, err := client.Dial(ctx, n.Addr(), 5*time.Second)
 		if err != nil {
 			break
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/step/matrix"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -30,7 +29,7 @@ func sessionOf(ctx context.Context, n oracle.Node) session {
 		if silences == maxSilences {
 			return replies
 		}
-		conn, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, 5*time.Second))
+		conn, err := client.Dial(ctx, n.Addr(), 5*time.Second)
 		if err == nil {
 			defer conn.Close()
 		}

@@ -8,7 +8,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/step/matrix"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -85,7 +84,7 @@ func (t *trial) start() error {
 		return err
 	}
 	t.node = n
-	if t.conn, err = client.Dial(t.ctx, n.Addr(), slowdown.Limit(t.ctx, trialTimeout)); err != nil {
+	if t.conn, err = client.Dial(t.ctx, n.Addr(), trialTimeout); err != nil {
 		return err
 	}
 	_, err = t.conn.Pipeline(t.settings...)

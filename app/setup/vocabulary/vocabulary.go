@@ -35,7 +35,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/step/matrix"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/safetext"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -122,7 +121,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 	}
 	defer func() { _ = n.Stop() }() // the driver's Close reports a node that is left over
 	list := func(collect func(set, []resp.Value), request ...string) listing {
-		conn, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, 5*time.Second))
+		conn, err := client.Dial(ctx, n.Addr(), 5*time.Second)
 		if err != nil {
 			return listing{err: err}
 		}

@@ -3,12 +3,9 @@
 package live
 
 import (
-	"context"
-	"errors"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/check"
@@ -36,27 +33,28 @@ func viewOf(t *testing.T, self, text string) *check.View {
 	return v
 }
 
-func TestMachineIsBlamedOnlyIfTheReferenceIsSlow(t *testing.T) {
-	for referenceDelay, blamed := range map[time.Duration]bool{0: false, time.Second: true} {
-		synctest.Test(t, func(t *testing.T) {
-			ctx, abort := context.WithCancel(t.Context())
-			defer abort()
-			c := &cluster{machine: &Load{}, abort: abort, sleep: clock.Sleep}
-			err := c.await(ctx, 4*time.Second, func() *record.Violation {
-				time.Sleep(600 * time.Millisecond) // a slow answer
-				c.machine.note(referenceDelay)
-				return record.Violated(record.Converges, "slow", "")
-			})
-			if _, violated := errors.AsType[*record.Violation](err); c.run.Starved != blamed || violated == blamed {
-				t.Errorf("the reference is slow: %t; given up: %t, %v", blamed, c.run.Starved, err)
-			}
-		})
+func TestFlagCountsUnlessANodeWasHeldUp(t *testing.T) {
+	for heldUp, counts := range map[time.Duration]bool{0: true, time.Second: false} {
 		_, c := scripted(t.Context(), t, "", nil)
-		c.machine = &Load{}
-		c.machine.note(referenceDelay)
+		c.machine = new(holdUps)
+		c.machine.note(heldUp)
 		c.observer.observe(c.members[0], viewOf(t, "a", strings.Replace(healthy, "b :3@4 master", "b :3@4 master,fail", 1)))
-		if err := c.close(t.Context()); err != nil || (c.run.Of(record.Converges) != nil) == blamed {
-			t.Errorf("the reference is slow: %t; a false alarm gives %v, %v", blamed, c.run.Violations, err)
+		if err := c.close(t.Context()); err != nil || (c.run.Of(record.Converges) != nil) != counts {
+			t.Errorf("held up for %v: a false alarm gives %v, %v", heldUp, c.run.Violations, err)
+		}
+	}
+}
+
+func TestOnlyALongHoldUpDiscountsARun(t *testing.T) {
+	const nodeTimeout = 2 * time.Second
+	for heldUp, starved := range map[time.Duration]bool{nodeTimeout: true, nodeTimeout / 4: false} {
+		flagged, crash := record.Violated(record.Converges, "flagged", ""), record.Violated(record.Crash, "ends", "")
+		run := record.Run{Violations: []*record.Violation{flagged, crash}}
+		var h holdUps
+		h.note(heldUp)
+		h.discount(&run, nodeTimeout)
+		if run.Starved != starved || slices.Contains(run.Violations, flagged) == starved || !slices.Contains(run.Violations, crash) {
+			t.Errorf("held up for %v: starved: %t, with %v", heldUp, run.Starved, run.Violations)
 		}
 	}
 }

@@ -5,8 +5,10 @@
 //
 // The same code runs in real and in virtual time. It waits only through package clock, and the rest is behind the interface world.
 //
-// Invariant: no check may fail because the machine is busy. Time limits therefore stretch while the reference is slow too, and what is promised to
-// clients follows from the failovers that were observed. Comparing two products is left to package cluster.
+// Invariant: no check may fail because the machine is busy. Limits therefore count the nodes' own time, a run in which a node was held up for
+// too long proves nothing (holdups.go), and what is promised to clients follows from the failovers that were observed.
+//
+// Comparing two products is left to package cluster.
 package live
 
 import (
@@ -34,7 +36,7 @@ import (
 type Side struct {
 	// New is the server under test. Old is the one that an upgrade starts from; it is New if there is none.
 	Old, New *Server
-	// Reference is set for the oracle's side, whose delays show the load of the machine.
+	// Reference is set for the oracle's side.
 	Reference bool
 	// Virtual is set if both versions can run in virtual time.
 	Virtual bool
@@ -59,7 +61,7 @@ type cluster struct {
 	// settings are the schedule's directives that both versions accept.
 	settings map[string]string
 
-	machine *Load
+	machine *holdUps
 	waivers *Waivers
 	options Options
 	// sleep is clock.Sleep, except in tests.

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -95,7 +96,7 @@ func (m *member) ask(ctx context.Context, commands ...[]string) (replies []resp.
 		if conn.socket, err = client.Open(ctx, m.at().addr, replyTimeout); err != nil {
 			return nil, err
 		}
-		conn.Conn = client.New(conn.socket, replyTimeout)
+		conn.Conn = client.New(conn.socket, slowdown.Limit(ctx, replyTimeout))
 	}
 	stop := transport.CloseWith(ctx, conn.socket)
 	replies, err = conn.Pipeline(commands...)

@@ -30,8 +30,7 @@ type Options struct {
 	// GoesOn lets a run go on after a broken rule of the protocol, unless that is the Sought failure.
 	GoesOn bool
 	Sought failure.Signature
-	// Load and Waivers are shared by the runs of a campaign. They may be nil.
-	Load    *Load
+	// Waivers are shared by the runs of a campaign. They may be nil.
 	Waivers *Waivers
 }
 
@@ -41,13 +40,7 @@ func Run(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record
 	if s.Engine == plan.Virtual {
 		return runVirtual(ctx, s, side, opts)
 	}
-	began := time.Now()
-	run, err := runOnce(ctx, s, side, opts, nil)
-	// On a busy machine, a start or a handshake can time out.
-	if onlyUnformed := len(run.Violations) == 1 && run.Of(record.Forms) != nil; onlyUnformed && opts.Load.busySince(began) {
-		run.Starved, run.Awaited, run.Violations = true, run.Violations[0], nil
-	}
-	return run, err
+	return runOnce(ctx, s, side, opts, nil)
 }
 
 // runOnce runs in real time if w is nil. Otherwise the context must be that of w.
@@ -55,11 +48,12 @@ func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options, w 
 	ctx, abort := context.WithCancel(outer)
 	defer abort()
 	o := newOperator(&cluster{
-		Side: side, setup: s.Setup, clock: clock.Of(ctx), began: clock.Now(ctx), bus: check.NewBus(clock.Of(ctx)), abort: abort, sleep: clock.Sleep, machine: opts.Load,
+		Side: side, setup: s.Setup, clock: clock.Of(ctx), began: clock.Now(ctx), bus: check.NewBus(clock.Of(ctx)), abort: abort, sleep: clock.Sleep,
 		waivers: opts.Waivers, everMasters: map[*member]bool{}, contested: map[int]time.Time{}, tokens: map[string]bool{},
 		exposure: newExposure(s.Masters), options: opts,
 	})
 	if w == nil {
+		o.machine = new(holdUps)
 		o.net = newNetwork(newRealWorld(o.cluster), o.clock, s.Nodes)
 	} else {
 		o.net, o.virtual, w.cluster = newNetwork(w, o.clock, s.Nodes), w, o.cluster
@@ -69,6 +63,9 @@ func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options, w 
 		o.run.Server = side.Old.Driver.Identity().Short() + " to " + o.run.Server
 	}
 	err := o.open()
+	if err == nil && w == nil {
+		o.background.Go(ctx, func() { o.watchMachine(ctx) })
+	}
 	if err == nil {
 		o.masters = slices.Clone(o.members[:s.Masters])
 		for _, m := range o.masters {
@@ -83,6 +80,7 @@ func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options, w 
 	o.run.Took = o.now()
 	o.heal()
 	err = o.close(ctx)
+	o.machine.discount(&o.run, o.timeout)
 	o.run.Packets, o.run.Tokens = o.bus.Inspected(), slices.Sorted(maps.Keys(o.tokens))
 	return &o.run, errors.Join(outer.Err(), o.err, err)
 }

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/topology"
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/runenv"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -36,17 +38,30 @@ func (w watched) NextReport() *crash.Report { return w.report }
 
 func bulk(text string) string { return string(resp.AppendBulkString(nil, text)) }
 
+// skippingClock is real time in which a pause is over at once.
+type skippingClock struct {
+	runenv.Clock
+	skipped atomic.Int64
+}
+
+func (c *skippingClock) Now() time.Time { return time.Now().Add(time.Duration(c.skipped.Load())) }
+
+func (c *skippingClock) sleep(ctx context.Context, d time.Duration) bool {
+	c.skipped.Add(int64(d))
+	return ctx.Err() == nil
+}
+
 // scripted returns the cluster of the text healthy, with scripted servers and no pauses between polls. The answers override those of one node,
 // or of "every" one.
 // Three keys are special: "more" is a further line of CLUSTER NODES, "others" the keyspace of the other nodes, and "log" a report.
 func scripted(ctx context.Context, t *testing.T, node string, answers map[string]string) (context.Context, *operator) {
 	ctx, abort := context.WithCancel(ctx)
-	server := &Server{}
+	server, skips := &Server{}, new(skippingClock)
 	c := newOperator(&cluster{
 		load: workload.New(workload.Config{}),
 		Old:  server, New: server, setup: sim.Setup{Nodes: 3, Masters: 2}, began: time.Now(),
 		bus: check.NewBus(clock.Time{}), net: newNetwork(&realWorld{}, clock.Time{}, 0),
-		abort: abort, sleep: func(ctx context.Context, _ time.Duration) bool { return ctx.Err() == nil }, timeout: calmTimeout,
+		clock: clock.Of(clock.With(ctx, skips)), abort: abort, sleep: skips.sleep, timeout: calmTimeout,
 		tokens: map[string]bool{}, exposure: newExposure(2),
 		contested: map[int]time.Time{}, settings: map[string]string{}, everMasters: map[*member]bool{},
 	})
@@ -85,9 +100,10 @@ func script(m *member) map[string]string { return m.server.Driver.(*faketest.Dri
 
 // atEachPause calls f wherever the cluster would pause, so that servers can change between two polls.
 func atEachPause(c *operator, f func()) {
-	c.sleep = func(ctx context.Context, _ time.Duration) bool {
+	sleep := c.sleep
+	c.sleep = func(ctx context.Context, d time.Duration) bool {
 		f()
-		return ctx.Err() == nil
+		return sleep(ctx, d)
 	}
 }
 
@@ -178,7 +194,9 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 	}
 	bereft := func(ctx context.Context, c *operator) error {
 		c.setup.Nodes, c.faults, c.members[2].down = 6, 2, true
-		c.members = append(c.members, &member{name: "d", down: true})
+		d := &member{name: "d", down: true}
+		d.place.Store(new(place))
+		c.members = append(c.members, d)
 		return converge(ctx, c)
 	}
 	nodes := func(edits ...string) map[string]string {

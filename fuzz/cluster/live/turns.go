@@ -65,7 +65,6 @@ func runVirtual(ctx context.Context, s *sim.Schedule, side Side, opts Options) (
 		return new(record.Run), err
 	}
 	defer w.Close()
-	opts.Load = nil // the machine's load does not affect virtual time
 	run, err := runOnce(w.Context(), s, side, opts, w)
 	run.Traffic = w.traffic.Sum64()
 	switch cause := context.Cause(w.Context()); {

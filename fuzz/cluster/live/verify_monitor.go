@@ -33,13 +33,8 @@ func (ob *observer) monitor(ctx context.Context, m *member) {
 		if !ob.sleep(ctx, pause) {
 			return
 		}
-		ob.machine.note(ob.clock.Since(due))
 		v, err := ob.poll(ctx, m)
-		late := ob.clock.Since(due)
-		if ob.Reference && (err == nil || client.IsTimeout(err)) {
-			ob.machine.note(late)
-		}
-		if late > stalledPoll {
+		if ob.clock.Since(due) > stalledPoll {
 			ob.locked(func() { m.stalled = ob.clock.Now() })
 		}
 		if wrong := ob.checkState(m, v); wrong == nil {

@@ -16,6 +16,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/plan"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/workload"
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
+	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -130,9 +132,11 @@ func (ob *observer) awaitService(ctx context.Context, allRun bool) error {
 		limit = stallLimit
 	}
 	return ob.await(ctx, defaultPatience, func() *record.Violation {
+		watch := clock.StartOnCluster(ctx, ob.addrs()...)
 		if op := ob.load.TryWrites(ctx); op != nil {
 			v := record.Violated(record.Serves, "a slot takes no writes after the cluster has converged", "%s", op)
-			if stalled += (op.Return - op.Call).Truncate(time.Second); stalled > limit { // only timeouts count
+			stalled += min(op.Return-op.Call, watch.Elapsed()).Truncate(time.Second) // only timeouts count
+			if stalled > slowdown.Limit(ctx, limit) {
 				ob.fail(ctx, v)
 			}
 			return v

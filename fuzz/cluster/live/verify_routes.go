@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/input/record"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -110,7 +111,7 @@ func (ob *observer) park(ctx context.Context, w *waiter, command ...string) {
 	if w.socket, err = client.Open(ctx, w.node.at().addr, replyTimeout); err != nil {
 		return
 	}
-	conn := client.New(w.socket, replyTimeout)
+	conn := client.New(w.socket, slowdown.Limit(ctx, replyTimeout))
 	var reply resp.Value
 	if command[0] == "SSUBSCRIBE" {
 		reply, err = conn.Do(command...)

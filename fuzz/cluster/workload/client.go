@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/history"
 	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -47,7 +48,7 @@ func connect(ctx context.Context, w *Workload, node int) *redis.Client {
 	}
 	return redis.NewClient(&redis.Options{
 		Addr: w.addrOf(node).String(), Protocol: 2, DisableIdentity: true, MaxRetries: -1, DialerRetries: 1, PoolSize: 4,
-		DialTimeout: patience, ReadTimeout: replyTimeout, ReadBufferSize: 4 << 10, WriteBufferSize: 1 << 10,
+		DialTimeout: patience, ReadTimeout: slowdown.Limit(ctx, replyTimeout), ReadBufferSize: 4 << 10, WriteBufferSize: 1 << 10,
 		PipelinePoolSize: -1, // WAIT must use the connection of the pipelined write before it
 		Dialer: func(context.Context, string, string) (net.Conn, error) {
 			c, err := transport.Dial(ctx, w.addrOf(node), replyTimeout)

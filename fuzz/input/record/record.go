@@ -78,7 +78,7 @@ type Run struct {
 	Rounds []Round
 	// Complete is set if the run got as far as checking the history of its last round.
 	Complete bool
-	// Starved is set if the run was given up because the machine was too busy for the reference as well. Awaited is what it was waiting to end.
+	// Starved is set if the run proves nothing, because the machine has held up a node. Awaited is the first violation that it would have had.
 	Starved bool
 	Awaited *Violation
 	Violations

@@ -26,7 +26,7 @@ func (r *run) awaitState(c *conn, s *trace.Step) {
 		within = min(within, stalledWait)
 	}
 	wanted := regexp.MustCompile(s.Until) // the parser has checked it
-	end := clock.Of(r.ctx).In(within)
+	end := clock.Of(r.ctx).In(within).And(r.ctx, c.node.Addr())
 	for pause := time.Millisecond; !end.Passed() && r.ctx.Err() == nil; pause = min(2*pause, awaitEvery) {
 		if !r.world.await(c, end.Left()) || c.state().closed || wanted.Match(c.lastAnswer()) {
 			return

@@ -6,6 +6,7 @@ import (
 	"crypto/sha1"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"sync"
@@ -61,18 +62,25 @@ func (c *cluster) each(f func(*node) error) error {
 	return nil
 }
 
+// limit returns the deadline for something that the nodes must do within d.
+func (c *cluster) limit(d time.Duration) clock.Deadline {
+	var addrs []netip.AddrPort
+	for _, n := range c.nodes {
+		addrs = append(addrs, n.Addr())
+	}
+	return clock.ClusterLimit(c.ctx, d, addrs...)
+}
+
 // poll calls look, less and less often, until it returns true or an error. done is false if the time has run out.
-// Half of that time must have gone into pauses, so that a machine on which each look is slow is not taken for a stalled server.
 func (c *cluster) poll(within time.Duration, look func() (bool, error)) (done bool, err error) {
 	const longest = 120 * time.Millisecond
-	end, pause := clock.Of(c.ctx).In(within), time.Millisecond
-	for paused := time.Duration(0); c.ctx.Err() == nil; {
-		late := end.Passed() && paused >= within/2
+	end := c.limit(within)
+	for pause := time.Millisecond; c.ctx.Err() == nil; pause = min(3*pause, longest) {
+		late := end.Passed()
 		if done, err = look(); done || err != nil || late {
 			return done, err
 		}
 		c.sleep(pause)
-		paused, pause = paused+pause, min(3*pause, longest)
 	}
 	return false, c.ctx.Err()
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/input/trace"
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -50,7 +51,7 @@ func (r *run) handOver(l *layout, complete bool) (refusal string, err error) {
 	if do(from, "CLUSTER", "SETSLOT", hotSlot, "MIGRATING", to.id); !complete {
 		return refusal, err
 	}
-	timeout := strconv.FormatInt(r.patience.Milliseconds()/2, 10)
+	timeout := strconv.FormatInt(slowdown.Limit(r.ctx, r.patience).Milliseconds()/2, 10)
 	empty, stopped := r.poll(time.Second, func() (bool, error) { // a key that has expired is listed until it is deleted
 		keys := do(from, "CLUSTER", "GETKEYSINSLOT", hotSlot, "1000").Elems
 		command := []string{"MIGRATE", trace.Host, strconv.Itoa(int(to.Addr().Port())), "", "0", timeout, "REPLACE", "KEYS"}

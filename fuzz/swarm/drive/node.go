@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/state"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -123,7 +124,7 @@ func (n *node) supported(commands ...[]string) [][]string {
 
 // send sends a pipeline on the admin connection. It returns a BUSY or LOADING reply as an error, and closes the connection whenever it returns one.
 func (n *node) send(commands [][]string) ([]resp.Value, error) {
-	n.admin.Timeout = n.cluster.patience
+	n.admin.Timeout = slowdown.Limit(n.cluster.ctx, n.cluster.patience)
 	replies, err := n.admin.Pipeline(commands...)
 	for _, r := range replies {
 		if r.IsError() && (bytes.HasPrefix(r.Str, []byte("BUSY ")) || bytes.HasPrefix(r.Str, []byte("LOADING"))) {

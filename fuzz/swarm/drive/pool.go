@@ -166,7 +166,7 @@ func (p *Pool) notify() {
 
 // start returns a new cluster, even if that has not formed.
 func (p *Pool) start(ctx context.Context, setup trace.Setup) (*cluster, error) {
-	c := &cluster{setup: setup, server: p.Server, world: realWorld{}, patience: slowdown.Limit(p.ctx, Patience)}
+	c := &cluster{setup: setup, server: p.Server, world: realWorld{}, patience: Patience}
 	if c.ctx, c.cancel = context.WithCancel(ctx); setup.TLS {
 		c.ctx = transport.With(c.ctx, transport.Trusted())
 	}

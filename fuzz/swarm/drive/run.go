@@ -25,7 +25,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/virtual/answers"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
 // Result is what one run has shown.
@@ -155,7 +154,7 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 	}
 	interruptible := context.AfterFunc(limited, c.abort)
 	if err == nil {
-		c.patience = slowdown.Limit(c.ctx, cmp.Or(o.Patience, Patience))
+		c.patience = cmp.Or(o.Patience, Patience)
 		err = c.serve(ctx, t, o, res)
 	}
 	if !interruptible() {

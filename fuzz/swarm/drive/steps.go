@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/harness/step/matrix/used"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
-	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -64,7 +63,7 @@ func (r *run) prepare() {
 			}
 		}
 	}
-	end := clock.Of(r.ctx).In(time.Second)
+	end := r.limit(time.Second)
 	for _, c := range r.all {
 		if !r.world.await(c, end.Left()) {
 			return

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/dataset"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
 // checkAfter is the step [trace.Check]: the hot slot's owner has the same data after an operation as before.
@@ -42,7 +43,7 @@ func (r *run) checkAfter(operation string) error {
 	}
 	var slack time.Duration
 	if operation == trace.AfterHandover { // MIGRATE sends the time that is left
-		slack = r.patience
+		slack = slowdown.Limit(r.ctx, r.patience)
 	}
 	d, unequal := dataset.Compare(before, after, slack)
 	if r.Facts.Add(outcome.Timers, d.Skipped); unequal {

@@ -37,7 +37,7 @@ func (realWorld) open(c *conn) (socket, error) {
 }
 
 func (realWorld) await(c *conn, limit time.Duration) bool {
-	timeout, stop := clock.Timeout(limit)
+	timeout, stop := clock.OnPeer(c.socket.(*realSocket).nc, limit).Timer()
 	defer stop()
 	for !c.isIdle() {
 		select {
@@ -57,7 +57,7 @@ func (w realWorld) deliver(r *run, c *conn, _ *trace.Step, answersNext bool) {
 	if answersNext && w.await(c, replyWait) {
 		return
 	}
-	timeout, stop := clock.Timeout(replyWait)
+	timeout, stop := clock.In(replyWait).Timer()
 	defer stop()
 	select {
 	case <-c.socket.(*realSocket).written:

@@ -22,7 +22,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -135,7 +134,7 @@ func Idle(ctx context.Context, d oracle.Driver) Reading {
 		return nil
 	}
 	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
-	c, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, 5*time.Second))
+	c, err := client.Dial(ctx, n.Addr(), 5*time.Second)
 	if err != nil {
 		return nil
 	}

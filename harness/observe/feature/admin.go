@@ -120,8 +120,7 @@ func (p *prober) askMeet(ctx context.Context, second oracle.Node) bool {
 		return found
 	}
 	defer slowdown.BeginWait(ctx, "two nodes to list each other after CLUSTER MEET")()
-	limit := slowdown.Limit(ctx, meetTimeout)
-	for end := clock.In(limit); !end.Passed(); {
+	for end := clock.ClusterLimit(ctx, meetTimeout, addr, second.Addr()); !end.Passed(); {
 		if client.Ended(p.node) != nil || client.Ended(second) != nil {
 			p.untried(Meet)
 			return false
@@ -135,7 +134,7 @@ func (p *prober) askMeet(ctx context.Context, second oracle.Node) bool {
 			return false
 		}
 	}
-	p.lacks(Meet, fmt.Sprintf("CLUSTER MEET answers OK, but the two nodes do not list each other after %v", limit))
+	p.lacks(Meet, fmt.Sprintf("CLUSTER MEET answers OK, but the two nodes do not list each other after %v", slowdown.Limit(ctx, meetTimeout)))
 	return false
 }
 

@@ -80,7 +80,7 @@ func (p *prober) serveKeys(ctx context.Context, s *Server) {
 			break
 		}
 	}
-	client.AwaitReady(ctx, func() bool {
+	client.AwaitReady(ctx, p.node.Addr(), func() bool {
 		reply, _ := p.try(ctx, "GET", key)
 		s.AnswersGet = s.AnswersGet || reply.Nil
 		return client.NotReady(reply)
@@ -98,7 +98,7 @@ type trial struct {
 func (t *trial) do(args ...string) (reply resp.Value) {
 	defer awaitReply(t.ctx, args)()
 	if t.conn == nil && t.err == nil {
-		t.conn, t.err = client.Dial(t.ctx, t.node.Addr(), slowdown.Limit(t.ctx, probeTimeout))
+		t.conn, t.err = client.Dial(t.ctx, t.node.Addr(), probeTimeout)
 	}
 	if t.err == nil {
 		reply, t.err = t.conn.Do(args...)

@@ -200,7 +200,8 @@ func (p *prober) start(ctx context.Context) (oracle.Node, error) {
 	begun := clock.Start()
 	n, err := start(tuning, files)
 	if err == nil {
-		p.startTime, p.spec.Directives = begun.Elapsed(), tuning
+		p.startTime = begun.Elapsed() - clock.HeldUpSoFar(ctx, n.Addr())
+		p.spec.Directives = tuning
 		return n, nil
 	}
 	if n, err = start(nil, files); err != nil {
@@ -311,10 +312,10 @@ func (p *prober) tryOn(ctx context.Context, n oracle.Node, args ...string) (repl
 		defer func() { <-p.turn }()
 	}
 	defer awaitReply(ctx, args)()
-	c, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, probeTimeout))
+	c, err := client.Dial(ctx, n.Addr(), probeTimeout)
 	if err == nil {
 		defer c.Close()
-		begun := clock.Start()
+		begun := clock.StartOnCluster(ctx, n.Addr())
 		if reply, err = c.Do(args...); err == nil {
 			p.answeredIn(begun.Elapsed())
 		}

@@ -13,7 +13,7 @@ import (
 
 // awaitStart waits for a node that is not ready yet, so that its refusals are not taken for missing features. It reports whether waiting has helped.
 func (p *prober) awaitStart(ctx context.Context) bool {
-	late, ready := client.AwaitReady(ctx, func() bool { return client.Starting(p.asker(ctx)) })
+	late, ready := client.AwaitReady(ctx, p.node.Addr(), func() bool { return client.Starting(p.asker(ctx)) })
 	if !ready {
 		_, refusal := p.try(ctx, "GET", client.CheckKey)
 		p.problem("It does not become ready: after %v, GET still answers %s.", slowdown.Limit(ctx, client.ReadyWithin), refusal)

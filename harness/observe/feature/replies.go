@@ -39,7 +39,7 @@ func (p *prober) askReplies(ctx context.Context) {
 
 // check returns the invariants that the node breaks if some further commands are left out.
 func (p *prober) check(ctx context.Context, without client.Missing) (all []*client.Broken) {
-	c, err := client.Dial(ctx, p.node.Addr(), slowdown.Limit(ctx, probeTimeout))
+	c, err := client.Dial(ctx, p.node.Addr(), probeTimeout)
 	if err != nil {
 		return nil // the cases report a crash
 	}
@@ -140,7 +140,7 @@ func (p *prober) askPipeline(ctx context.Context) {
 	for _, other := range slices.Repeat(others, max(1, rounds/slowdown.Factor(ctx))) {
 		pipeline = append(pipeline, other, []string{"PING"})
 	}
-	c, err := client.Dial(ctx, p.node.Addr(), slowdown.Limit(ctx, probeTimeout))
+	c, err := client.Dial(ctx, p.node.Addr(), probeTimeout)
 	if err != nil {
 		return // the cases report a crash
 	}
@@ -166,7 +166,7 @@ func (p *prober) askPipeline(ctx context.Context) {
 
 // askInline sends PING as a line of text, which needs no quotes: the cases judge the rest.
 func (p *prober) askInline(ctx context.Context) {
-	c, err := client.Dial(ctx, p.node.Addr(), slowdown.Limit(ctx, probeTimeout))
+	c, err := client.Dial(ctx, p.node.Addr(), probeTimeout)
 	if err != nil {
 		p.untried(Inline)
 		return

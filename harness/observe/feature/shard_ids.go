@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -51,7 +50,7 @@ func ownConf(ctx context.Context, n oracle.Node) string {
 	if conf, _ := n.ReadFile(confName); len(conf) > 0 {
 		return string(conf)
 	}
-	if c, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, probeTimeout)); err == nil {
+	if c, err := client.Dial(ctx, n.Addr(), probeTimeout); err == nil {
 		defer c.Close()
 		_, _ = c.Do("CLUSTER", "SAVECONFIG") // the file shows whether it worked
 	}

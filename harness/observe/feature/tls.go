@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/observe/register"
-	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -27,10 +26,9 @@ func ProbeTLS(ctx context.Context, d oracle.Driver) (evidence string) {
 		return "the command line has no {conf}"
 	}
 	ctx = register.Probing(ctx, "a start with TLS", func(ctx context.Context, d oracle.Driver) { ProbeTLS(ctx, d) })
-	ctx, cancel := clock.WithTimeout(transport.With(ctx, transport.Trusted()), slowdown.Limit(ctx, 2*probeTimeout))
-	defer cancel()
+	ctx = transport.With(ctx, transport.Trusted())
 	defer slowdown.BeginWait(ctx, "a node with tls-port to answer PING over TLS")()
-	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe"})
+	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", StartLimit: 2 * probeTimeout})
 	if err == nil {
 		_ = n.Stop() // the driver's Close reports what is left
 		return ""

@@ -7,7 +7,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/internal/runenv"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -21,7 +20,7 @@ func Health(ctx context.Context, n oracle.Node) error {
 	if !isWatched || !errors.Is(err, client.ErrHangs) {
 		return err
 	}
-	if late := client.Ping(ctx, n.Addr(), slowdown.Limit(ctx, client.LateAnswer)); client.IsTimeout(late) && ctx.Err() == nil {
+	if late := client.Ping(ctx, n.Addr(), client.LateAnswer); client.IsTimeout(late) && ctx.Err() == nil {
 		watched.record(failure.Hang, n.Log)
 		_ = n.Kill() // Stop reports a server that does not exit
 	}
@@ -35,7 +34,7 @@ func (n *node) checkAtStop(ctx context.Context) func() {
 		if !n.run.Load().input.Probe || !isInRealTime || client.Ended(n) != nil {
 			return
 		}
-		if client.Ping(ctx, n.Addr(), slowdown.Limit(ctx, client.Pulse)) != nil {
+		if client.Ping(ctx, n.Addr(), client.Pulse) != nil {
 			_ = Health(ctx, n) // it records a hang, and waits for a server that is crashing
 		}
 	}

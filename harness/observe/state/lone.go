@@ -68,11 +68,14 @@ func Compare(want, got Facts) (_ []Difference, others outcome.Tally) {
 	return Differences(c.Result()), others
 }
 
-// Settle calls done, at growing intervals of up to a server's tick, until it returns true, the time is over or ctx ends.
-func Settle(ctx context.Context, within time.Duration, done func() bool) {
+// Settle calls done, at growing intervals of up to a server's tick, until it returns true, the deadline passes or ctx ends.
+func Settle(ctx context.Context, deadline clock.Deadline, done func() bool) {
 	const tick = 100 * time.Millisecond
-	deadline := clock.In(within)
-	for pause := time.Millisecond; !done() && !deadline.Passed(); pause = min(2*pause, tick) {
+	for pause := time.Millisecond; ; pause = min(2*pause, tick) {
+		isLast := deadline.Passed() // it is read first, because an answer may be older than the deadline
+		if done() || isLast {
+			return
+		}
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():

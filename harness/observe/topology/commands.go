@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/internal/clock"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -68,7 +68,7 @@ func (b Commands) Build(ctx context.Context, t Topology) error {
 }
 
 func (b Commands) dial(ctx context.Context, n *Node) (*member, error) {
-	conn, err := client.Dial(ctx, n.Addr, slowdown.Limit(ctx, replyTimeout))
+	conn, err := client.Dial(ctx, n.Addr, replyTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func (m *member) look(ctx context.Context) (v Topology, self *Node, err error) {
 		return m.seen, m.seen.Node(m.ID), nil
 	}
 	var reply resp.Value
-	_, err = poll(ctx, convergeTimeout, func() (_ bool, err error) {
+	_, err = poll(ctx, clock.Limit(ctx, convergeTimeout, m.Addr), func() (_ bool, err error) {
 		reply, err = m.conn.Do("CLUSTER", "NODES")
 		return !strings.HasPrefix(string(reply.Str), "LOADING"), err
 	})
@@ -262,8 +262,10 @@ func (c *cluster) meet(ctx context.Context, m *member) error {
 // await polls a node until what it says of every member satisfies agrees.
 func (c *cluster) await(ctx context.Context, m *member, cause string, agrees func(want, seen *Node) bool) error {
 	var behind string
-	begun, gaveUp := clock.Of(ctx).Start(), false
-	done, err := poll(ctx, convergeTimeout, func() (bool, error) {
+	var gaveUp bool
+	begun := clock.Of(ctx).Start()
+	hopeful := c.limit(ctx, hopelessWait)
+	done, err := poll(ctx, c.limit(ctx, convergeTimeout), func() (bool, error) {
 		v, _, err := m.look(ctx)
 		if err != nil {
 			return false, err
@@ -271,7 +273,7 @@ func (c *cluster) await(ctx context.Context, m *member, cause string, agrees fun
 		for _, other := range c.members {
 			if seen := v.Node(other.ID); seen == nil || !agrees(other.Node, seen) {
 				behind, m.seen = other.Name, nil
-				gaveUp = begun.Elapsed() > slowdown.Limit(ctx, hopelessWait) && c.failures.hopeless(cause, c.want)
+				gaveUp = hopeful.Passed() && c.failures.hopeless(cause, c.want)
 				return gaveUp, nil
 			}
 		}
@@ -288,10 +290,15 @@ func (c *cluster) await(ctx context.Context, m *member, cause string, agrees fun
 	return &Error{Cause: cause, Detail: fmt.Sprintf("what node %s says of node %s, after %v", m.Name, behind, waited)}
 }
 
-func poll(ctx context.Context, within time.Duration, look func() (bool, error)) (done bool, err error) {
-	end := clock.Of(ctx).In(slowdown.Limit(ctx, within))
+// limit returns the deadline for something that the members must do within d.
+func (c *cluster) limit(ctx context.Context, d time.Duration) clock.Deadline {
+	return clock.ClusterLimit(ctx, d, c.want.addrs()...)
+}
+
+func poll(ctx context.Context, end clock.Deadline, look func() (bool, error)) (done bool, err error) {
 	for interval := pollInterval; ; interval = min(interval*3/2, 8*pollInterval) {
-		if done, err := look(); done || err != nil || end.Left() < 0 {
+		isLast := end.Left() < 0
+		if done, err := look(); done || err != nil || isLast {
 			return done, err
 		}
 		clock.Sleep(ctx, interval)
@@ -361,7 +368,7 @@ func (c *cluster) claimOnce(ctx context.Context, m *member, sendAtOnce func([][]
 
 // awaitEpochs waits until a node knows the epochs of the masters and no two are equal, so that it can outbid them all.
 func (c *cluster) awaitEpochs(ctx context.Context, m *member) error {
-	_, err := poll(ctx, convergeTimeout, func() (bool, error) {
+	_, err := poll(ctx, c.limit(ctx, convergeTimeout), func() (bool, error) {
 		v, _, err := m.look(ctx)
 		taken := map[uint64]bool{}
 		for _, other := range c.members {
@@ -422,13 +429,13 @@ func (c *cluster) awaitSync(ctx context.Context, m *member) error {
 	if m.Master == "" {
 		return nil
 	}
-	return AwaitSync(ctx, m.conn)
+	return AwaitSync(ctx, m.Addr, m.conn)
 }
 
 // AwaitSync waits a while for a replica's link to come up, so that its first sync does not fall into the middle of a case.
 // A server that does not report the link is not waited for.
-func AwaitSync(ctx context.Context, conn *client.Conn) error {
-	_, err := poll(ctx, syncTimeout, func() (bool, error) {
+func AwaitSync(ctx context.Context, replica netip.AddrPort, conn *client.Conn) error {
+	_, err := poll(ctx, clock.ClusterLimit(ctx, syncTimeout, replica), func() (bool, error) {
 		reply, err := conn.Do("INFO", "replication")
 		return !strings.Contains(string(reply.Str), "master_link_status:down"), err
 	})

@@ -57,8 +57,7 @@ func (h *Hook) run(ctx context.Context, t Topology, m *Migration) (string, error
 		return "", err
 	}
 	defer slowdown.BeginWait(ctx, "the topology hook")()
-	limit := slowdown.Limit(ctx, hookTimeout)
-	running, cancel := clock.WithTimeout(ctx, limit)
+	running, cancel := context.WithCancel(ctx)
 	defer cancel()
 	cmd := exec.CommandContext(running, "/bin/sh", "-c", h.Command)
 	var output tail
@@ -66,7 +65,12 @@ func (h *Hook) run(ctx context.Context, t Topology, m *Migration) (string, error
 	cmd.WaitDelay = time.Second
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that what the hook started is killed with it
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	err = resources.Note(cmd.Run())
+	if err = resources.Note(cmd.Start()); err == nil {
+		meter := clock.NewMeter(func() []int { return []int{cmd.Process.Pid} })
+		stop := meter.Limit(ctx, hookTimeout).And(ctx, t.addrs()...).AfterFunc(cancel)
+		err = cmd.Wait()
+		stop()
+	}
 	exit, exited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case err == nil || errors.Is(err, exec.ErrWaitDelay):
@@ -76,7 +80,7 @@ func (h *Hook) run(ctx context.Context, t Topology, m *Migration) (string, error
 		return "", ctx.Err()
 	case running.Err() != nil:
 		h.Failures.failed(unfinished, t)
-		return "", &Error{Cause: unfinished, Detail: fmt.Sprintf("it was stopped after %v", limit)}
+		return "", &Error{Cause: unfinished, Detail: fmt.Sprintf("it was stopped after %v", slowdown.Limit(ctx, hookTimeout))}
 	case exited && exit.ExitCode() == ExitUnsupported:
 		return "", &Error{Cause: fmt.Sprintf("%s: %.80s", causekey.HookDeclines, output.lastLine()), Refused: true, Declined: true}
 	default:

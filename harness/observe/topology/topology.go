@@ -110,3 +110,11 @@ func (t Topology) Summary() string {
 	}
 	return strings.TrimPrefix(string(text), " ")
 }
+
+// addrs returns the client addresses of the nodes.
+func (t Topology) addrs() (addrs []netip.AddrPort) {
+	for _, n := range t {
+		addrs = append(addrs, n.Addr)
+	}
+	return addrs
+}

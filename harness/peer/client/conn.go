@@ -19,7 +19,9 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/tcpreset"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -84,16 +86,16 @@ type ReplyError struct{ Text string }
 
 func (e *ReplyError) Error() string { return "reply: -" + e.Text }
 
-// Dial opens a connection. timeout limits the dial and becomes [Conn.Timeout].
+// Dial opens a connection. timeout, times --slowdown, limits the dial and becomes [Conn.Timeout].
 func Dial(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (*Conn, error) {
 	nc, err := Open(ctx, addr, timeout)
 	if err != nil {
 		return nil, err
 	}
-	return New(nc, timeout), nil
+	return New(nc, slowdown.Limit(ctx, timeout)), nil
 }
 
-// Open dials a server, over the transport of ctx.
+// Open dials a server, over the transport of ctx. --slowdown multiplies the timeout.
 func Open(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.Conn, error) {
 	if !loopback.In(ctx).Host([]byte(addr.Addr().String())) {
 		return nil, fmt.Errorf("dial: %s is not on loopback or in an allowed network", addr)
@@ -153,6 +155,14 @@ func (c *Conn) Write(b []byte) error {
 
 // Wait sets the connection's deadline to d from now.
 func (c *Conn) Wait(d time.Duration) error { return c.nc.SetDeadline(time.Now().Add(d)) }
+
+// Limit returns the deadline that is Timeout of the server's own time from now, for an exchange of several reads.
+func (c *Conn) Limit() clock.Deadline { return clock.OnPeer(c.nc, c.Timeout) }
+
+// ReadBy is [Conn.ReadContext] until a deadline.
+func (c *Conn) ReadBy(ctx context.Context, end clock.Deadline) (resp.Value, error) {
+	return end.Await(ctx, IsTimeout, c.ReadContext)
+}
 
 // translate maps the errors that mean that the peer is gone to ErrClosed.
 func (c *Conn) translate(err error) error {

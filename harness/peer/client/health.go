@@ -27,7 +27,7 @@ const (
 	tries = 3
 )
 
-// LateAnswer is the timeout of one more PING to a server that hangs. If it answers that, the machine may merely have been slow.
+// LateAnswer is the timeout of one more PING to a server that hangs. If it answers that, it has only been frozen for a while.
 const LateAnswer = 10 * time.Second
 
 // crashReportTime is how long a server may live on after it stops answering. Redis uses it to write a crash report.
@@ -56,9 +56,8 @@ func Ended(s Server) error {
 // error, which says nothing about the server.
 func Health(ctx context.Context, s Server) error {
 	var last error
-	pulse := slowdown.Limit(ctx, Pulse)
 	for range tries {
-		if last = Ping(ctx, s.Addr(), pulse); last == nil {
+		if last = Ping(ctx, s.Addr(), Pulse); last == nil {
 			return nil
 		}
 		if ctx.Err() != nil {
@@ -68,7 +67,7 @@ func Health(ctx context.Context, s Server) error {
 			break // it closed the connection or no longer listens
 		}
 	}
-	reported, stop := clock.Timeout(crashReportTime)
+	reported, stop := clock.In(crashReportTime).And(ctx, s.Addr()).Timer()
 	defer stop()
 	select {
 	case <-s.Done():
@@ -78,14 +77,14 @@ func Health(ctx context.Context, s Server) error {
 	case <-reported:
 	}
 	if !IsTimeout(last) {
-		if last = Ping(ctx, s.Addr(), pulse); last == nil {
+		if last = Ping(ctx, s.Addr(), Pulse); last == nil {
 			return nil
 		}
 	}
-	return fmt.Errorf("%w within %v, three times: %w", ErrHangs, pulse, bare(last))
+	return fmt.Errorf("%w within %v, three times: %w", ErrHangs, slowdown.Limit(ctx, Pulse), bare(last))
 }
 
-// Ping returns nil if a server answers PING on a fresh connection. It times out at once if ctx ends.
+// Ping returns nil if a server answers PING on a fresh connection. --slowdown multiplies within. It times out at once if ctx ends.
 func Ping(ctx context.Context, addr netip.AddrPort, within time.Duration) error {
 	c, err := Dial(ctx, addr, within)
 	if err != nil {
@@ -95,7 +94,7 @@ func Ping(ctx context.Context, addr netip.AddrPort, within time.Duration) error 
 	if err := c.Write(resp.AppendCommandStrings(nil, "PING")); err != nil {
 		return err
 	}
-	_, err = slowdown.Await(ctx, slowdown.After(ctx, within), IsTimeout, c.ReadContext)
+	_, err = c.ReadContext(ctx, c.Timeout)
 	return err
 }
 

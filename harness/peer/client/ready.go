@@ -45,11 +45,11 @@ func Starting(ask Ask) bool {
 	return !lines[at].Slots.Empty() && !strings.Contains(Listing(ask("CLUSTER", "INFO")), "cluster_state:fail")
 }
 
-// AwaitReady polls a node for as long as waits is true, up to [ReadyWithin]. late is set if the node was not ready at first, and ready if it is now.
-func AwaitReady(ctx context.Context, waits func() bool) (late, ready bool) {
+// AwaitReady polls the node at addr for as long as waits is true, up to [ReadyWithin]. late is set if the node was not ready at first, and ready if it is now.
+func AwaitReady(ctx context.Context, addr netip.AddrPort, waits func() bool) (late, ready bool) {
 	const pause = 25 * time.Millisecond
 	defer slowdown.BeginWait(ctx, "a node to serve keys")()
-	for end := clock.Of(ctx).In(slowdown.Limit(ctx, ReadyWithin)); waits(); late = true {
+	for end := clock.Limit(ctx, ReadyWithin, addr); waits(); late = true {
 		if clock.Sleep(ctx, pause); end.Passed() || ctx.Err() != nil {
 			return true, false
 		}
@@ -59,7 +59,7 @@ func AwaitReady(ctx context.Context, waits func() bool) (late, ready bool) {
 
 // AwaitStart waits while the node at addr is [Starting]. What the caller sends next shows a node that has failed, or is still not ready.
 func AwaitStart(ctx context.Context, addr netip.AddrPort) {
-	c, err := Dial(ctx, addr, slowdown.Limit(ctx, ReadyWithin))
+	c, err := Dial(ctx, addr, ReadyWithin)
 	if err != nil {
 		return
 	}
@@ -68,5 +68,5 @@ func AwaitStart(ctx context.Context, addr netip.AddrPort) {
 		reply, _ := c.Do(args...) // it is the zero value after an error
 		return reply
 	}
-	AwaitReady(ctx, func() bool { return Starting(ask) })
+	AwaitReady(ctx, addr, func() bool { return Starting(ask) })
 }

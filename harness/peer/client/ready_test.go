@@ -1,6 +1,7 @@
 package client
 
 import (
+	"net/netip"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -40,7 +41,7 @@ func TestAwaitReady(t *testing.T) {
 	for refusals, want := range map[int][2]bool{0: {false, true}, 3: {true, true}, 1e6: {true, false}} {
 		synctest.Test(t, func(t *testing.T) {
 			left := refusals
-			if late, ready := AwaitReady(t.Context(), func() bool { left--; return left >= 0 }); [2]bool{late, ready} != want {
+			if late, ready := AwaitReady(t.Context(), netip.AddrPort{}, func() bool { left--; return left >= 0 }); [2]bool{late, ready} != want {
 				t.Errorf("%d refusals: late %v, ready %v", refusals, late, ready)
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/clock"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
 // Watchdog notices a server that freezes while an engine waits for its reply. [Health] alone is asked when the wait has ended, and by then such a
@@ -60,7 +61,7 @@ func (w *Watchdog) Froze() bool { return w != nil && w.froze.Load() }
 func (w *Watchdog) Health(ctx context.Context, s Server) error {
 	err := Health(ctx, s)
 	if err == nil && w.Froze() {
-		return fmt.Errorf("%w within %v; it answered later", ErrHangs, w.silence)
+		return fmt.Errorf("%w within %v; it answered later", ErrHangs, slowdown.Limit(ctx, w.silence))
 	}
 	return err
 }

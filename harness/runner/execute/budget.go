@@ -3,30 +3,29 @@ package execute
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/slowdown"
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
-// budget is the time that a case may take. It is paused while the case queues to start a server, because that wait depends on other cases.
-// A nil budget is unlimited.
+// budget is the time that a case may take, in the own time of its nodes. It is paused while the case queues to start a server, because that wait
+// depends on other cases. A nil budget is unlimited.
 type budget struct {
 	mu      sync.Mutex
 	timer   *time.Timer
-	after   func(time.Duration) slowdown.Deadline
-	end     slowdown.Deadline // valid while the timer runs
-	left    time.Duration     // valid while it is paused
-	waiting int               // queued sides; the timer is paused while there are any
+	end     clock.Deadline
+	paused  clock.Stopwatch // has run since the pause began
+	waiting int             // queued sides; the timer is paused while there are any
 }
 
 // withBudget returns a context that is canceled, with a cause that names the deadline, when the budget d is spent.
 func withBudget(ctx context.Context, d time.Duration) (context.Context, *budget, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	b := &budget{after: func(left time.Duration) slowdown.Deadline { return slowdown.After(ctx, left) }}
+	b := &budget{end: clock.In(d)}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.end = b.after(d)
 	b.timer = time.AfterFunc(d, func() {
 		if b.spent() {
 			cancel(fmt.Errorf("the case exceeded its deadline of %v", d))
@@ -38,7 +37,17 @@ func withBudget(ctx context.Context, d time.Duration) (context.Context, *budget,
 	}
 }
 
-// spent reports whether the time is up. If the machine's load has moved the deadline, it sets the timer again.
+// watch leaves out the time in which the machine holds up these nodes, from now on.
+func (b *budget) watch(ctx context.Context, nodes []netip.AddrPort) {
+	if b == nil {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.end = b.end.And(ctx, nodes...)
+}
+
+// spent reports whether the time is up. If the deadline has moved, it sets the timer again.
 func (b *budget) spent() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -62,7 +71,7 @@ func (b *budget) pause() {
 	b.waiting++
 	if b.waiting == 1 {
 		b.timer.Stop()
-		b.left = b.end.Left()
+		b.paused = clock.Start()
 	}
 }
 
@@ -74,7 +83,7 @@ func (b *budget) resume() {
 	defer b.mu.Unlock()
 	b.waiting--
 	if b.waiting == 0 {
-		b.end = b.after(b.left)
-		b.timer.Reset(max(0, b.left))
+		b.end = b.end.Later(b.paused.Elapsed())
+		b.timer.Reset(b.end.Left())
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -16,22 +17,20 @@ func TestBudgetEndsWithItsCause(t *testing.T) {
 	}
 }
 
-// A paused budget outlives a running one, however small it is.
-func TestBudgetPausesWhileQueued(t *testing.T) {
-	queueing, b, cancel := withBudget(t.Context(), time.Hour)
-	defer cancel()
-	b.pause()
-	b.pause()
-	b.mu.Lock()
-	b.left = time.Millisecond
-	b.mu.Unlock()
-	b.resume() // one side is still queued
-	other, _, cancelOther := withBudget(t.Context(), 20*time.Millisecond)
-	defer cancelOther()
-	<-other.Done()
-	if queueing.Err() != nil {
-		t.Fatal("the clock ran while a side was queueing")
-	}
-	b.resume()
-	<-queueing.Done() // or the test times out
+func TestBudgetPausesWhileASideIsQueued(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		begun := time.Now()
+		ctx, b, cancel := withBudget(t.Context(), 30*time.Second)
+		defer cancel()
+		b.pause()
+		b.pause()
+		<-time.After(time.Minute)
+		b.resume() // one side is still queued
+		<-time.After(time.Minute)
+		b.resume()
+		<-ctx.Done()
+		if got, want := time.Since(begun), 150*time.Second; got != want {
+			t.Errorf("the case ended after %v, want %v", got, want)
+		}
+	})
 }

@@ -309,5 +309,5 @@ func (b *Builder) awaitSync(ctx context.Context, on stage, replica string) error
 	}
 	on.budget.pause() // the time does not count against the case
 	defer on.budget.resume()
-	return topology.AwaitSync(ctx, conn)
+	return topology.AwaitSync(ctx, on.nodes[replica].live.Addr(), conn)
 }

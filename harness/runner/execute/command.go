@@ -11,10 +11,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
-	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/clock"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -26,14 +24,10 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 	if lacks := c.node.lacksTLS(ctx, args); lacks != "" {
 		return Output{Lines: []string{"not sent"}, lacks: lacks}, nil
 	}
-	if slices.Contains(c.Step.Expect, verb.Nothing) { // keep the wait short, or a blocked command might end
-		ctx = slowdown.Unwatched(ctx)
-	}
+	c.node.owesNoReply = slices.Contains(c.Step.Expect, verb.Nothing)
+	defer func() { c.node.owesNoReply = false }()
 	defer c.side.clock.accelerate(blockThreshold)()
 	out, err := c.exchange(ctx, args, op.Fields)
-	if err == nil && out.replyPending && len(out.Lines) == 1 && c.outlasts(ctx) {
-		out, err = c.node.answer(ctx, c.node.conns[c.Conn], args, op.Fields)
-	}
 	if err == nil && out.replyPending && c.mustServeWrites() {
 		err = c.node.checkWrites(ctx)
 	}
@@ -50,33 +44,6 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 		out.surplus = conn.Surplus(c.side.underTest() && !slices.Equal(c.side.canonical(out).Lines, c.Step.Expect))
 	}
 	return out, err
-}
-
-// outlasts waits for the end of a script whose reply is overdue, and reports whether the reply has arrived. It waits only if the other side
-// has answered and the reference was slow, which shows that the machine is busy.
-func (c *call) outlasts(ctx context.Context) bool {
-	more := c.side.waiter.grant(ctx)
-	if more == 0 || c.side.role != verdict.Oracle && !c.side.waiter.wasSlow() || !c.node.reachable() {
-		return false
-	}
-	for end := clock.In(more); !end.Passed(); {
-		checker, err := c.node.checkConn(ctx)
-		if err != nil {
-			return false
-		}
-		reply, err := checker.Do("PING")
-		if err != nil {
-			checker.Close()
-			return false
-		}
-		if !strings.HasPrefix(string(reply.Str), "BUSY") {
-			return c.node.conns[c.Conn].Surplus(true)
-		}
-		if pause(ctx, waitMax, nil) != nil {
-			break
-		}
-	}
-	return false
 }
 
 // command sends args on a connection and returns the reply in text form.
@@ -102,14 +69,14 @@ func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string
 		replies = max(1, len(args)-1)
 	}
 	pushed := 0 // bytes of text
-	for end := slowdown.After(ctx, c.Timeout); replies > 0; {
-		v, err := slowdown.Await(ctx, end, client.IsTimeout, c.ReadContext)
+	for end := n.replyLimit(c); replies > 0; {
+		v, err := c.ReadBy(ctx, end)
 		if err != nil {
 			return n.noReply(ctx, out, err)
 		}
 		if v.Kind != resp.Push || isPubSub(args[0]) {
 			replies--
-			end = slowdown.After(ctx, c.Timeout)
+			end = n.replyLimit(c)
 		} else if pushed += len(resp.Text(v)); pushed > maxPushed {
 			return out, c.Refuse(fmt.Sprintf("%d MiB of push messages", maxPushed>>20))
 		}
@@ -130,6 +97,15 @@ func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string
 		}
 	}
 	return out, nil
+}
+
+// replyLimit returns until when to wait for a reply. If none is expected, the wait is not prolonged on a busy machine, because the node's timers go
+// on, and a blocked command might end.
+func (n *node) replyLimit(c *client.Conn) clock.Deadline {
+	if n.owesNoReply {
+		return clock.In(c.Timeout)
+	}
+	return c.Limit()
 }
 
 // noReply returns the answer for a missing reply: what happened to the connection, or the failure if the node has crashed or hangs.

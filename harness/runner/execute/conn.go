@@ -36,7 +36,7 @@ func (c traced) Write(p []byte) (int, error) {
 
 // dialUntraced opens a connection for the harness's own checks.
 func (n *node) dialUntraced(ctx context.Context) (*client.Conn, error) {
-	c, err := client.Dial(ctx, n.listening().Addr(), slowdown.Limit(ctx, replyTimeout))
+	c, err := client.Dial(ctx, n.listening().Addr(), replyTimeout)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
 func (c *call) connect(ctx context.Context, op *verb.Connect) (Output, error) {
@@ -20,7 +19,7 @@ func (c *call) connect(ctx context.Context, op *verb.Connect) (Output, error) {
 	if err != nil {
 		return Output{}, err
 	}
-	nc, err := client.Open(op.TLS.Apply(ctx), addr, slowdown.Limit(ctx, replyTimeout))
+	nc, err := client.Open(op.TLS.Apply(ctx), addr, replyTimeout)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		return status("refused"), nil
 	}

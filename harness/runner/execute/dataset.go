@@ -7,15 +7,13 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/observe/dataset"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
-	"github.com/slotdiff/slotdiff/internal/clock"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
 func (c *call) dataset(ctx context.Context, op *verb.Dataset) (Output, error) {
 	if !op.Notes && c.side.noted == nil {
 		return Output{}, errors.New("dataset same: no step before it has noted any data")
 	}
-	end := clock.In(slowdown.Limit(ctx, 2*time.Second))
+	end := c.side.deadline(ctx, 2*time.Second)
 	for {
 		data, err := c.node.readData(ctx)
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/crash"
 )
@@ -17,9 +17,9 @@ const running = "running"
 
 func (c *call) exits(ctx context.Context, op *verb.Exits) (Output, error) {
 	n := c.node
-	end := deadline(ctx, op.Within)
+	end := c.side.deadline(ctx, op.Within)
 	if verb.Is(c.Step.Expect, running) {
-		end = slowdown.After(slowdown.Unwatched(ctx), op.Within)
+		end = clock.In(op.Within)
 	}
 	for exited := false; !exited; {
 		select {

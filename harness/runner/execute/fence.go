@@ -10,7 +10,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/peer/puppet"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -63,7 +62,7 @@ func (c *call) fence(ctx context.Context, link string, within time.Duration) (Ou
 	}
 	for interval := pollMin / 4; ; interval = min(2*interval, fencePollMax) {
 		if end.Passed() {
-			end = slowdown.After(ctx, c.side.overtime(ctx))
+			end = end.Anew(c.side.overtime(ctx))
 		}
 		late := end.Passed() // read first: a delayed answer may be older than the deadline
 		now, err := n.counted(ctx)

@@ -91,7 +91,7 @@ func (in injection) failed(ctx context.Context, err error) (Output, error) {
 
 // dial opens a link to the node.
 func (in injection) dial(ctx context.Context) (net.Conn, error) {
-	link, err := transport.Dial(ctx, in.node.live.BusAddr(), slowdown.Limit(ctx, replyTimeout))
+	link, err := transport.Dial(ctx, in.node.live.BusAddr(), replyTimeout)
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -39,12 +40,11 @@ type limit struct {
 	// waits for.
 	provesNothing bool
 
-	// begun has run since the wait began, and whole is when the step's own limit ends.
-	begun clock.Stopwatch
-	whole slowdown.Deadline
+	// whole is when the step's own limit ends.
+	whole clock.Deadline
 }
 
-// atMost returns how long the side waits on an idle machine for something that is due within d.
+// atMost returns how long the side waits for something that is due within d.
 func (l *limit) atMost(d time.Duration) time.Duration {
 	if l.slack == 0 {
 		return d
@@ -103,8 +103,8 @@ func (l *Lockstep) noteArrival(st *verb.Reading, step *verdict.Step) {
 
 // begin starts the wait for something that is due within d, and returns the wait's first deadline, which overtime may extend. after turns a duration
 // into a deadline.
-func (l *limit) begin(d time.Duration, after func(time.Duration) slowdown.Deadline) slowdown.Deadline {
-	l.begun, l.whole = clock.Start(), after(d)
+func (l *limit) begin(d time.Duration, after func(time.Duration) clock.Deadline) clock.Deadline {
+	l.whole = after(d)
 	return after(l.atMost(d))
 }
 
@@ -117,26 +117,45 @@ func (s *side) overtime(ctx context.Context) time.Duration {
 	}
 	more := followEvery
 	if waiting, took := s.waiter.other(); !waiting {
-		l.follows, more = false, slowdown.Limit(ctx, l.slack)+took*3/2-l.begun.Elapsed()
+		l.follows, more = false, slowdown.Limit(ctx, l.slack)+took*3/2-l.whole.Stopwatch().Elapsed()
 	}
 	return max(0, min(more, l.whole.Left()))
 }
 
-// deadline returns the end of a wait that lasts d for a server of the usual speed on an idle machine.
-func deadline(ctx context.Context, d time.Duration) slowdown.Deadline {
-	return slowdown.After(ctx, slowdown.Limit(ctx, d))
+// deadline returns the end of a wait of d for the side's nodes.
+func (s *side) deadline(ctx context.Context, d time.Duration) clock.Deadline {
+	return clock.ClusterLimit(ctx, d, s.addrs()...)
+}
+
+// addrs returns the addresses at which the side's nodes were started.
+func (s *side) addrs() (addrs []netip.AddrPort) {
+	for _, n := range s.nodes {
+		addrs = append(addrs, n.live.Addr())
+	}
+	return addrs
+}
+
+// addrs returns the addresses of the nodes of all sides.
+func (l *Lockstep) addrs() (addrs []netip.AddrPort) {
+	for _, s := range l.sides {
+		addrs = append(addrs, s.addrs()...)
+	}
+	return addrs
+}
+
+// Stopwatch starts to measure the own time of the nodes of all sides.
+func (l *Lockstep) Stopwatch(ctx context.Context) clock.Stopwatch {
+	return clock.StartOnCluster(ctx, l.addrs()...)
 }
 
 // allow returns until when to wait for something due within d, and accelerates the nodes' clock until restore is called. If the step
 // expects nothing, d on the nodes' clock is enough, however busy the machine is.
-func (c *call) allow(ctx context.Context, d time.Duration) (end slowdown.Deadline, restore func()) {
+func (c *call) allow(ctx context.Context, d time.Duration) (end clock.Deadline, restore func()) {
 	s := c.side
 	forbidden := !s.adrift || slices.Contains(c.Step.Original(), verb.Nothing) // otherwise only a recording expects the silence
 	if forbidden && slices.Contains(c.Step.Expect, verb.Nothing) {
 		restore = s.clock.accelerate(0)
-		onNodesClock := func(d time.Duration) slowdown.Deadline {
-			return slowdown.After(slowdown.Unwatched(ctx), s.clock.real(d))
-		}
+		onNodesClock := func(d time.Duration) clock.Deadline { return clock.In(s.clock.real(d)) }
 		return s.limit.begin(d, onNodesClock), restore
 	}
 	if s.adrift { // if the other side succeeds, this side gets more time anyway
@@ -145,7 +164,7 @@ func (c *call) allow(ctx context.Context, d time.Duration) (end slowdown.Deadlin
 	return s.await(ctx, d), s.clock.accelerate(waitThreshold)
 }
 
-// await starts the wait for something that is due within d on an idle machine, and returns the wait's first deadline, which overtime may extend.
-func (s *side) await(ctx context.Context, d time.Duration) slowdown.Deadline {
-	return s.limit.begin(d, func(d time.Duration) slowdown.Deadline { return deadline(ctx, d) })
+// await starts the wait for something that is due within d, and returns the wait's first deadline, which overtime may extend.
+func (s *side) await(ctx context.Context, d time.Duration) clock.Deadline {
+	return s.limit.begin(d, func(d time.Duration) clock.Deadline { return s.deadline(ctx, d) })
 }

@@ -22,7 +22,6 @@ func TestLimitOfAWait(t *testing.T) {
 		peers    bool
 		expect   string
 		slowdown int
-		load     float64
 		want     time.Duration
 	}{
 		"Redis does it at once":   {role: verdict.Target, redis: atOnce, want: 3 * time.Second},
@@ -33,13 +32,11 @@ func TestLimitOfAWait(t *testing.T) {
 		"after a refusal":         {role: verdict.Target, redis: later, refused: true, want: 3 * time.Second},
 		"with peers":              {role: verdict.Target, redis: atOnce, peers: true, want: 8 * time.Second},
 		"a refusal with peers":    {role: verdict.Target, redis: later, refused: true, peers: true, want: 3 * time.Second},
-		"a busy machine":          {role: verdict.Target, redis: atOnce, load: 5, want: 15 * time.Second},
-		"a slow server on it":     {role: verdict.Target, redis: atOnce, load: 5, slowdown: 2, want: 30 * time.Second},
-		"silence is not extended": {role: verdict.Target, expect: verb.Nothing, load: 5, slowdown: 2, want: within},
+		"a slow server":           {role: verdict.Target, redis: atOnce, slowdown: 2, want: 6 * time.Second},
+		"silence is not extended": {role: verdict.Target, expect: verb.Nothing, slowdown: 2, want: within},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			ctx, stop := slowdown.WatchLoad(slowdown.With(t.Context(), row.slowdown), func() float64 { return row.load })
-			defer stop()
+			ctx := slowdown.With(t.Context(), row.slowdown)
 			s := &side{role: row.role, clock: fastClock{speed: 1}}
 			c := &call{Reading: &verb.Reading{Step: &scenario.Step{Line: line, Expect: []string{row.expect}}}, side: s}
 			(&Lockstep{sides: []*side{s}, redisTimes: row.redis, hasPeers: row.peers}).ration(c.Reading, row.refused)
@@ -78,21 +75,4 @@ func TestReferenceWaitsUntilItHasShownThatItNeverGetsThere(t *testing.T) {
 			t.Fatalf("it gets %v although it has got there once", got)
 		}
 	}
-}
-
-func TestBudgetGrowsWithTheLoad(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, stop := slowdown.WatchLoad(t.Context(), func() float64 { return 4 })
-		defer stop()
-		begun := time.Now()
-		ctx, b, cancel := withBudget(ctx, 30*time.Second)
-		defer cancel()
-		b.pause()
-		<-time.After(time.Minute)
-		b.resume()
-		<-ctx.Done()
-		if got, want := time.Since(begun), 3*time.Minute; (got - want).Abs() > time.Second {
-			t.Errorf("the case ended after %v, want %v", got, want)
-		}
-	})
 }

@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/clock"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
 // dialAllowance is how long a step waits for a link that a node has yet to open.
@@ -19,7 +17,7 @@ func (c *call) link(ctx context.Context, w scenario.Word) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := clock.WithTimeout(ctx, slowdown.Limit(ctx, dialAllowance))
+	ctx, cancel := c.side.deadline(ctx, dialAllowance).Context(ctx)
 	defer cancel()
 	c.puppet.AwaitLink(ctx, name)
 	return name, nil

@@ -57,7 +57,7 @@ type Config struct {
 	TargetFirst bool
 	// LeftOut are the lines of the steps that the case runs without.
 	LeftOut []int
-	// RetryPing pings a node once more if it seems to hang, to tell a slow machine from a real hang.
+	// RetryPing pings a node once more if it seems to hang, to tell a passing freeze from a lasting hang.
 	RetryPing bool
 	// FinalSnapshot is set if a full snapshot may follow the last step.
 	FinalSnapshot bool
@@ -139,6 +139,7 @@ func (l *Lockstep) isAdrift() bool { return l.sides[0].adrift || l.last().adrift
 // Within starts the time budget for the next part of the case.
 func (l *Lockstep) Within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	ctx, b, cancel := withBudget(ctx, slowdown.Limit(ctx, d))
+	b.watch(ctx, l.addrs())
 	for _, s := range l.sides {
 		s.budget = b
 	}
@@ -217,8 +218,9 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 		}
 	}
 	wg.Wait()
-	if leaveGate != nil {
+	if leaveGate != nil { // the step has started a server
 		leaveGate()
+		l.last().budget.watch(ctx, l.addrs())
 	}
 	if o, t := step.Oracle, step.Target; l.cfg.Reference == refkind.OtherBuild && o != nil && t != nil && (o.Surplus || t.Surplus) && l.allHaveSurplus(st) {
 		o.Surplus, t.Surplus = false, false

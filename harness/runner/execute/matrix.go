@@ -96,12 +96,11 @@ func (r *rowServer) Dial(name string) (*client.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	timeout := slowdown.Limit(r.ctx, replyTimeout)
-	nc, err := client.Open(r.ctx, n.listening().Addr(), timeout)
+	nc, err := client.Open(r.ctx, n.listening().Addr(), replyTimeout)
 	if err != nil {
 		return nil, err
 	}
-	conn := client.New(n.injected.Client(nc), timeout)
+	conn := client.New(n.injected.Client(nc), slowdown.Limit(r.ctx, replyTimeout))
 	conn.Serial = n.missing&client.NoPipelines != 0
 	return conn, n.logIn(conn)
 }
@@ -191,9 +190,9 @@ func (r *rowServer) Send(cell *matrix.Cell, commands [][]string, last int) ([]re
 	return replies, r.release(cell, others)
 }
 
-// read waits for a reply, for d on an idle machine.
+// read waits for a reply, for d of the server's own time.
 func (r *rowServer) read(conn *client.Conn, d time.Duration) (resp.Value, error) {
-	return slowdown.Await(r.ctx, slowdown.After(r.ctx, d), client.IsTimeout, conn.ReadContext)
+	return conn.ReadContext(r.ctx, d)
 }
 
 // awaitReady reads the first reply of a bystander, which is a subscriber or a blocked client that watches one call of a sheet. Redis sends that

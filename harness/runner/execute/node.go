@@ -13,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/liar"
 	"github.com/slotdiff/slotdiff/harness/step/names"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -38,6 +37,8 @@ type node struct {
 
 	lastSent map[string]string    // by connection, the name of the last command that the verb send has sent
 	unread   map[*client.Conn]int // how many replies to the last pipeline are still to be read
+
+	owesNoReply bool // the current step expects that its command gets no reply
 
 	injections int // how many steps "inject" it has had
 
@@ -78,7 +79,7 @@ func (n *node) conn(ctx context.Context, name string) (*client.Conn, error) {
 	if c := n.conns[name]; !c.Closed() {
 		return c, nil
 	}
-	nc, err := client.Open(ctx, n.listening().Addr(), slowdown.Limit(ctx, replyTimeout))
+	nc, err := client.Open(ctx, n.listening().Addr(), replyTimeout)
 	if err != nil {
 		return nil, n.explain(ctx, err)
 	}
@@ -145,7 +146,7 @@ func (n *node) ping(ctx context.Context) error {
 		return err
 	}
 	hang := verdict.Fault{Kind: verdict.FaultHang, Node: n.name, Detail: err.Error()}
-	if n.retryPing && client.Ping(ctx, n.listening().Addr(), slowdown.Limit(ctx, client.LateAnswer)) == nil {
+	if n.retryPing && client.Ping(ctx, n.listening().Addr(), client.LateAnswer) == nil {
 		hang.Timing, hang.AnsweredLater = true, true
 		hang.Detail += "; it answered later"
 	}
@@ -159,7 +160,7 @@ const threadTries = 52
 // once a command has hung one thread. Without this check, the case would fail at some later step, and at a different step in each run.
 func (n *node) pingEachThread(ctx context.Context) error {
 	for range threadTries {
-		err := client.Ping(ctx, n.listening().Addr(), slowdown.Limit(ctx, replyTimeout))
+		err := client.Ping(ctx, n.listening().Addr(), replyTimeout)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()

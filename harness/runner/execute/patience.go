@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
+	"github.com/slotdiff/slotdiff/internal/clock"
 )
 
 // rendezvous lets each side of a step see whether another side has got what the step waits for. A side that then times out is either slow or wrong,
@@ -23,7 +23,6 @@ type rendezvous struct {
 	running int           // sides that have neither answered nor timed out
 	met     bool          // some side got what it waited for
 	took    time.Duration // how long that side needed
-	slow    bool          // some side took at least [client.Pulse]
 	changed chan struct{} // closed at the next change
 }
 
@@ -70,7 +69,6 @@ func (w *waiter) answer(a *verdict.Answer) {
 	}
 	met := hasArrived(a, w.want)
 	w.mu.Lock()
-	w.slow = w.slow || a.Duration >= client.Pulse
 	if met {
 		w.took = a.Duration
 	}
@@ -84,13 +82,6 @@ func (w *waiter) other() (waiting bool, took time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.running > 1, w.took
-}
-
-// wasSlow reports whether a side that has answered was slow.
-func (w *waiter) wasSlow() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.slow
 }
 
 func (w *waiter) note(met bool) {
@@ -130,9 +121,9 @@ func (w *waiter) grant(ctx context.Context) time.Duration {
 }
 
 // patiently calls read until *end. If that times out and the side gets more time, it moves *end and goes on.
-func patiently[T any](ctx context.Context, c *call, end *slowdown.Deadline, read func(context.Context, time.Duration) (T, error)) (T, error) {
+func patiently[T any](ctx context.Context, c *call, end *clock.Deadline, read func(context.Context, time.Duration) (T, error)) (T, error) {
 	for {
-		v, err := slowdown.Await(ctx, *end, timedOut, read)
+		v, err := end.Await(ctx, timedOut, read)
 		if !timedOut(err) || ctx.Err() != nil {
 			return v, err
 		}
@@ -143,7 +134,7 @@ func patiently[T any](ctx context.Context, c *call, end *slowdown.Deadline, read
 		if more == 0 {
 			return v, err
 		}
-		*end = slowdown.After(ctx, more)
+		*end = end.Anew(more)
 	}
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/step/names"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/internal/clock"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -117,7 +116,7 @@ func (c *call) sendPacket(ctx context.Context, op *verb.SendPacket) (Output, err
 		return Output{}, err
 	}
 	guard.Exercise(frame) // tests our own codec on the frame, so that the case saved for a codec bug reproduces that bug
-	ctx, cancel := clock.WithTimeout(ctx, slowdown.Limit(ctx, replyTimeout))
+	ctx, cancel := c.side.deadline(ctx, replyTimeout).Context(ctx)
 	defer cancel()
 	p.sent(link, frame, op.Times)
 	if op.Times > 1 {

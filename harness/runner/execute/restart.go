@@ -13,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -176,7 +175,7 @@ func StartAgain(ctx context.Context, start func() (oracle.Node, error), readID f
 		return Restarted{Refused: err}, ctx.Err()
 	}
 	defer func() { _ = live.Stop() }() // the driver's Close reports leftovers
-	c, err := client.Dial(ctx, live.Addr(), slowdown.Limit(ctx, replyTimeout))
+	c, err := client.Dial(ctx, live.Addr(), replyTimeout)
 	if err == nil {
 		defer c.Close()
 		r.ID, err = readID(c)

@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/step/verb"
-	"github.com/slotdiff/slotdiff/internal/clock"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -24,7 +22,7 @@ func (s *side) awaitHandshakes(ctx context.Context) {
 	if transport.In(ctx) == nil {
 		return
 	}
-	ctx, cancel := clock.WithTimeout(ctx, slowdown.Limit(ctx, handshakeTime))
+	ctx, cancel := s.deadline(ctx, handshakeTime).Context(ctx)
 	defer cancel()
 	for _, p := range s.puppets {
 		p.AwaitGreetings(ctx)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/internal/clock"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -114,7 +114,7 @@ func (c *TrafficClient) increment(ctx context.Context) error {
 // write sends a command to the first node, follows redirects and retries temporary errors, and returns the final reply.
 func (c *TrafficClient) write(ctx context.Context, command ...string) (resp.Value, error) {
 	at, commands := c.First, [][]string{command}
-	for end := clock.In(slowdown.Limit(ctx, trafficPatience)); ; {
+	for end := clock.ClusterLimit(ctx, trafficPatience, slices.Collect(maps.Keys(c.conns))...); ; {
 		replies, err := c.ask(ctx, at, commands...)
 		if err != nil {
 			return resp.Value{}, err

@@ -10,7 +10,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/clock"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -36,7 +35,7 @@ func (c *call) wait(ctx context.Context, op *verb.Wait) (Output, error) {
 	}
 	out, err := c.eventually(ctx, op.For, c.node, func(ctx context.Context, _ bool) (Output, error) { return ask(ctx) })
 	if err == nil && c.side.bothLinks {
-		c.node.awaitLinks(ctx, 2*(len(c.side.nodes)-1))
+		c.node.awaitLinks(ctx, c.side.deadline(ctx, linksTimeout), 2*(len(c.side.nodes)-1))
 	}
 	return out, err
 }
@@ -46,8 +45,8 @@ const linksTimeout = 5 * time.Second
 
 // awaitLinks waits until CLUSTER LINKS lists count links. It never fails the step, because a server need not have the command, and the later steps
 // show the effect of a missing link.
-func (n *node) awaitLinks(ctx context.Context, count int) {
-	for end := clock.In(slowdown.Limit(ctx, linksTimeout)); n.reachable() && !end.Passed(); {
+func (n *node) awaitLinks(ctx context.Context, end clock.Deadline, count int) {
+	for n.reachable() && !end.Passed() {
 		checker, err := n.checkConn(ctx)
 		if err != nil {
 			return
@@ -62,6 +61,9 @@ func (n *node) awaitLinks(ctx context.Context, count int) {
 		}
 	}
 }
+
+// quietFor is how long an answer must stay the same to end a wait that has no expected answer.
+const quietFor = time.Second
 
 // eventually calls look until it returns the step's expected answer, for at most within. It polls at once when n, which may be nil, logs
 // something. last is true for the final call.
@@ -81,7 +83,8 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 	}
 	var last []string
 	begun := clock.Start()
-	since, steady := begun, deadline(ctx, c.side.sightings.steadyFor())
+	quiet := end.Anew(quietFor)
+	steady := c.side.deadline(ctx, c.side.sightings.steadyFor())
 	for interval := pollMin; ; interval = min(2*interval, max(most, pollMin)) {
 		over := end.Passed()
 		if over {
@@ -91,7 +94,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 				more = cmp.Or(goal.follow(ctx), granted)
 			}
 			if more > 0 {
-				end, over = slowdown.After(ctx, more), false
+				end, over = end.Anew(more), false
 			}
 		}
 		logged := n.logged()
@@ -102,7 +105,9 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		seen := c.side.canonical(out).Lines
 		if !slices.Equal(seen, last) {
 			c.side.sightings.change(c, last, seen)
-			last, since, steady = seen, clock.Start(), deadline(ctx, c.side.sightings.steadyFor())
+			last = seen
+			quiet = end.Anew(quietFor)
+			steady = c.side.deadline(ctx, c.side.sightings.steadyFor())
 		}
 		met, more := goal.met(ctx, seen)
 		if met {
@@ -110,7 +115,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 			return out, nil
 		}
 		if more > 0 {
-			end, over = slowdown.After(ctx, more), false
+			end, over = end.Anew(more), false
 		}
 		if over = c.side.sightings.settled(c, seen, steady.Passed(), over) || over; over && !c.side.limit.provesNothing {
 			c.side.waits.note(c.Step, seen, false)
@@ -118,7 +123,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		out.unexecuted = c.unexecuted(n)
 		hopeless := out.unexecuted != "" || c.side.server.NoCommand(out.Kind, out.Lines) ||
 			c.side.waits.hopeless(c.Step, seen, steady.Passed())
-		if goal.want == nil && since.Elapsed() > time.Second && !out.split || over || goal.referenceAnswer == nil && hopeless {
+		if goal.want == nil && quiet.Passed() && !out.split || over || goal.referenceAnswer == nil && hopeless {
 			return out, nil
 		}
 		if err := pause(ctx, min(interval, max(end.Left(), pollMin)), logged); err != nil {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
-	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -187,7 +186,7 @@ func (w *watcher) replicated() (lines []string, err error) {
 		return nil, err
 	}
 	now, _ := strconv.ParseInt(append(stringsOf(replies[1]), "")[0], 10, 64) // without it, times are compared as they are
-	for end := clock.In(replica.Timeout); ; {
+	for end := replica.Limit(); ; {
 		v, err := replica.Read(end.Left())
 		if err != nil {
 			replica.Close()
@@ -224,12 +223,12 @@ var busy = lazyre.New(`_(in_progress|scheduled):1`)
 
 // ownLine waits for the end of a save in the background, and returns the flags, the master and the slots of the node.
 func (w *watcher) ownLine() ([]string, error) {
-	for began := clock.Start(); ; time.Sleep(20 * time.Millisecond) {
+	for end := w.conn.Limit(); ; time.Sleep(20 * time.Millisecond) {
 		replies, err := w.send([]string{"INFO", "persistence"}, []string{"CLUSTER", "NODES"})
 		if err != nil {
 			return nil, err
 		}
-		if busy.Match(replies[0].Str) && began.Elapsed() < w.conn.Timeout {
+		if busy.Match(replies[0].Str) && !end.Passed() {
 			continue
 		}
 		for line := range strings.Lines(string(replies[1].Str)) {

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/peer/client"
-	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -97,7 +96,7 @@ func upToFence(conn *client.Conn, commands ...[]string) (received []resp.Value, 
 	if err := conn.Write(request); err != nil {
 		return nil, err
 	}
-	for due, end := len(commands)+1, clock.In(conn.Timeout); ; {
+	for due, end := len(commands)+1, conn.Limit(); ; {
 		v, err := conn.Read(end.Left())
 		if err != nil {
 			return nil, err
@@ -124,7 +123,7 @@ func whilePaused(s Server, conn *client.Conn, call []string) (replies []resp.Val
 	}
 	replies = []resp.Value{{}}
 	err = conn.Write(conn.Append(nil, call))
-	for end := clock.In(conn.Timeout); err == nil && len(replies) == 1 && !conn.Waiting() && !conn.Closed(); {
+	for end := conn.Limit(); err == nil && len(replies) == 1 && !conn.Waiting() && !conn.Closed(); {
 		var info resp.Value
 		if info, err = admin.Do("INFO", "clients"); strings.Contains(string(info.Str), "\nblocked_clients:1") {
 			replies = append(replies, remark("PAUSED it waited for the end of the pause"))

@@ -10,7 +10,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/answer/mask"
 	"github.com/slotdiff/slotdiff/harness/peer/client"
-	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -169,7 +168,7 @@ func (c *Cell) untilFence(conn *client.Conn, commands ...[]string) (received []r
 	if err := conn.Write(request); err != nil {
 		return nil, err
 	}
-	for end := clock.In(conn.Timeout); ; {
+	for end := conn.Limit(); ; {
 		v, err := conn.Read(end.Left())
 		switch {
 		case errors.Is(err, client.ErrClosed) && c.Row.Has(Disrupts):

@@ -255,6 +255,9 @@ func (s Signature) fatal() bool {
 // ofMemory matches a crash on a signal, a sanitizer's or the allocator's report, and a reply that is not RESP.
 var ofMemory = lazyre.New(`signal:? (7|11|bus|segm)|after-free|double.free|buffer-overflow|corrupted (size|top|double)|: resp: |not RESP`)
 
+// LackedMemory reports whether the kernel has killed a server because the machine, or its container, was out of memory.
+func (s Signature) LackedMemory() bool { return s == crashed+oracle.KilledForMemory }
+
 // OfMemory reports whether a failure shows that a server's memory is corrupt.
 func (s Signature) OfMemory() bool { return ofMemory.MatchString(string(s)) }
 

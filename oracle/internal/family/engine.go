@@ -166,3 +166,11 @@ func (f *Family) containerProcesses() (list []proc.Status) {
 	}
 	return list
 }
+
+// Pids returns the processes of the family, with those in its containers.
+func (f *Family) Pids() (pids []int) {
+	for _, p := range append(f.Members(), f.containerProcesses()...) {
+		pids = append(pids, p.PID)
+	}
+	return pids
+}

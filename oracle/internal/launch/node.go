@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,9 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
+	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -38,6 +41,8 @@ type Group struct {
 	// Closing is canceled when Close begins, which aborts pending starts.
 	Closing context.Context
 	cancel  context.CancelFunc
+	// memoryKills is the kernel's count of kills for lack of memory when the group was made.
+	memoryKills int
 
 	mu    sync.Mutex
 	stops map[*Node]func() error
@@ -45,7 +50,7 @@ type Group struct {
 
 // NewGroup returns an empty group.
 func NewGroup() *Group {
-	g := &Group{stops: map[*Node]func() error{}}
+	g := &Group{stops: map[*Node]func() error{}, memoryKills: memoryKills()}
 	g.Closing, g.cancel = context.WithCancel(context.Background())
 	return g
 }
@@ -56,6 +61,7 @@ var ErrClosed = errors.New("the driver is closed")
 // Add sets n up for a spec and reserves its ports. Close calls stop, unless [Node.Forget] was called before.
 func (g *Group) Add(n *Node, spec oracle.NodeSpec, stop func() error) (err error) {
 	n.group, n.name = g, spec.Name
+	n.startLimit = spec.StartLimit
 	if n.Port, n.release, err = spec.Ports(); err != nil {
 		return n.Failed("reserve ports", err)
 	}
@@ -95,8 +101,9 @@ type Node struct {
 	name, dir, conf string
 	spare           *oracle.Port // an extra bus port if the case asks for one, or nil
 	release         func()
-	complained      atomic.Bool // the server has logged that its disk is full
-	lackedRoom      atomic.Bool // a check has found that the disk is full
+	startLimit      time.Duration // that of the spec
+	complained      atomic.Bool   // the server has logged that its disk is full
+	lackedRoom      atomic.Bool   // a check has found that the disk is full
 }
 
 // Name implements oracle.Node.
@@ -117,6 +124,11 @@ func (n *Node) BusAddr() netip.AddrPort {
 		return Loopback(n.spare.Client())
 	}
 	return Loopback(n.Port.Bus())
+}
+
+// Starting returns the context for the wait until the node's server is ready. usual is how much of its own time the driver gives a server.
+func (n *Node) Starting(ctx context.Context, server *clock.Meter, usual time.Duration) (context.Context, context.CancelFunc) {
+	return server.Limit(ctx, cmp.Or(n.startLimit, usual)).Context(ctx)
 }
 
 // ReleasePorts ends the reservations, except for a port that the spec supplied.

@@ -13,7 +13,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
-	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -24,7 +23,7 @@ const answerTime = 2 * time.Second
 
 // Ask sends one command on a new connection, without the HELLO that client libraries send first.
 func Ask(ctx context.Context, addr netip.AddrPort, args ...string) (resp.Value, error) {
-	ctx, cancel := clock.WithTimeout(ctx, slowdown.Limit(ctx, answerTime))
+	ctx, cancel := clock.Limit(ctx, answerTime, addr).Context(ctx)
 	defer cancel()
 	c, err := resources.Noted((&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", addr.String()))
 	if err != nil {

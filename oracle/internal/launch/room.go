@@ -28,7 +28,7 @@ func (n *Node) CheckDisk() {
 // ExitError is [oracle.NewExitError] for this node, after [Node.CheckDisk]. An exit on a full disk is no crash, whatever its log says: a server may
 // well panic when it cannot write.
 func (n *Node) ExitError(status, log string) *oracle.ExitError {
-	exit := oracle.NewExitError(n.Name(), status, log)
+	exit := oracle.NewExitError(n.Name(), explainKill(status, n.group.memoryKills), log)
 	exit.Crashed = exit.Crashed && !n.lackedRoom.Load()
 	return exit
 }
