@@ -11,7 +11,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/step/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/slowdown"
 )
 
@@ -52,7 +51,7 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *verb.Reading) 
 	facts := &state.Comparison{Redials: r.traits.Redials(), Timed: r.traits.TimedCounters()}
 	r.facts = nil
 	defer func() { r.res.Facts.Merge(facts.Tally()) }()
-	var begun clock.Stopwatch // it starts at the first disagreement
+	begun := r.sides.Stopwatch(ctx)
 	var wait settling
 	for interval := firstPoll; ; interval = min(2*interval, slowestPoll) {
 		step, seen := r.lockstep(ctx, phase, op)
@@ -72,9 +71,6 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *verb.Reading) 
 		}
 		if agreed {
 			return step, seen
-		}
-		if interval == firstPoll {
-			begun = r.sides.Stopwatch(ctx)
 		}
 		elapsed := begun.Elapsed()
 		limit := wait.limit(ctx, elapsed, facts.TargetTransfers())
