@@ -8,9 +8,9 @@ import (
 // These costs are multiples of an ordinary step's. They are fitted to the progress of complete runs.
 const (
 	// nodeCost covers a node's start, its timers and the checks at its end.
-	nodeCost = 10
+	nodeCost = 20
 	// rowCost covers the calls in one row of a sheet.
-	rowCost = 3
+	rowCost = 2
 )
 
 // costOf estimates the work of a case, in steps. A run is bound by the processors, so its time follows the sum of these.
