@@ -2,20 +2,13 @@ package bus
 
 import (
 	"net"
-	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/busgen"
 	"github.com/slotdiff/slotdiff/internal/clock"
-	"github.com/slotdiff/slotdiff/oracle"
 )
-
-// nowhere is a node that has no process.
-type nowhere struct{ oracle.Node }
-
-func (nowhere) Addr() netip.AddrPort { return netip.AddrPort{} }
 
 // An interrupted campaign does not wait for a silent node.
 func TestAwaitEndsWithTheCampaign(t *testing.T) {
@@ -30,7 +23,7 @@ func TestAwaitEndsWithTheCampaign(t *testing.T) {
 				t.Errorf("gone %v: %v, want %q", untilClosed, err, want)
 			}
 		}
-		s := &side{node: nowhere{}, newLink: make(chan struct{}), quit: quit}
+		s := &side{newLink: make(chan struct{}), quit: quit}
 		if err := s.awaitDial(busgen.ActorP, 1, dialTime); err != errNoDial {
 			t.Errorf("a dial: %v", err)
 		}

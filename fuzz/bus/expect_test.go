@@ -31,7 +31,7 @@ func TestAwaitExpected(t *testing.T) {
 			for i, does := range []string{tc.oracle, tc.target} {
 				here, there := net.Pipe()
 				t.Cleanup(func() { here.Close(); there.Close() })
-				s := &side{node: nowhere{}, within: 50 * time.Millisecond}
+				s := &side{within: 50 * time.Millisecond}
 				s.links[l.Index()] = &conn{nc: here}
 				ln.sides[i] = s
 				switch does {

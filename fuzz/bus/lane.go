@@ -306,7 +306,7 @@ func (ln *lane) look(ctx context.Context, op int) (*failure, error) {
 func (ln *lane) check(ctx context.Context, op int, compare func() (difference, error)) (*failure, error) {
 	var d difference
 	var err error
-	end := clock.ClusterLimit(ctx, cmp.Or(ln.settle, settleTime), ln.sides[0].node.Addr(), ln.sides[1].node.Addr())
+	end := clock.ClusterLimit(ctx, cmp.Or(ln.settle, settleTime), ln.sides[0].addr(), ln.sides[1].addr())
 	state.Settle(context.WithoutCancel(ctx), end, func() bool {
 		d, err = compare()
 		return err != nil || d.none()

@@ -284,7 +284,7 @@ func TestStatesSettleWhenTheTimeIsUp(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	looks := []difference{{text: "a side is behind"}, {}}
-	f, err := (&lane{sides: [2]*side{{node: nowhere{}}, {node: nowhere{}}}}).check(ctx, 0, func() (d difference, _ error) {
+	f, err := (&lane{sides: [2]*side{{}, {}}}).check(ctx, 0, func() (d difference, _ error) {
 		d, looks = looks[0], looks[1:]
 		return d, nil
 	})

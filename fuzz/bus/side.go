@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -96,9 +97,17 @@ func (s *side) background() context.Context {
 	return transport.With(transport.WithDialer(ctx, s.gaps.dial), s.gaps.tls)
 }
 
+// addr returns the node's address. It is invalid if the node has been stopped.
+func (s *side) addr() netip.AddrPort {
+	if s.node == nil {
+		return netip.AddrPort{}
+	}
+	return s.node.Addr()
+}
+
 // limit returns the deadline for something that the node must do within d.
 func (s *side) limit(d time.Duration) clock.Deadline {
-	return clock.Limit(s.background(), d, s.node.Addr())
+	return clock.Limit(s.background(), d, s.addr())
 }
 
 // connect opens the connection for commands.

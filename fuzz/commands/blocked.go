@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/input/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/slowdown"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -44,7 +45,7 @@ func (p awaitBlocked) receive(ctx context.Context, w *cmdgen.Window) (*differenc
 		d.answers[i] = "waits"
 		if !waits[i] {
 			var v resp.Value
-			if v, errs[i] = s.conns[cmdgen.ConnBlock].Read(s.admin.Timeout); errs[i] != nil {
+			if v, errs[i] = s.conns[cmdgen.ConnBlock].Read(slowdown.Limit(s.ctx, replyTimeout)); errs[i] != nil {
 				return p.explainErrors(ctx, w, 0, errs)
 			}
 			d.answers[i] = p.answer(d.id, v, s.fold)

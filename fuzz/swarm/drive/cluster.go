@@ -66,7 +66,9 @@ func (c *cluster) each(f func(*node) error) error {
 func (c *cluster) limit(d time.Duration) clock.Deadline {
 	var addrs []netip.AddrPort
 	for _, n := range c.nodes {
-		addrs = append(addrs, n.Addr())
+		if n.Node != nil { // its last start may have failed
+			addrs = append(addrs, n.Addr())
+		}
 	}
 	return clock.ClusterLimit(c.ctx, d, addrs...)
 }

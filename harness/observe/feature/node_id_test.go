@@ -30,7 +30,9 @@ func TestNodeIDs(t *testing.T) {
 
 func TestWhichNodesGetAnID(t *testing.T) {
 	id := NodeID(1, "a")
-	with := func(name, value string) oracle.NodeSpec { return oracle.NodeSpec{Directives: [][2]string{{name, value}}} }
+	with := func(name, value string) oracle.NodeSpec {
+		return oracle.NodeSpec{Directives: [][2]string{{name, value}}}
+	}
 	for name, tc := range map[string]struct {
 		server           Server
 		spec             oracle.NodeSpec

@@ -47,13 +47,19 @@ func (w *watcher) leave() {
 	}
 }
 
-func (w *watcher) send(commands ...[]string) (replies []resp.Value, err error) {
-	if w.conn == nil {
-		if w.conn, err = w.Dial(""); err != nil {
-			return nil, err
-		}
+func (w *watcher) send(commands ...[]string) ([]resp.Value, error) {
+	if err := w.connect(); err != nil {
+		return nil, err
 	}
 	return w.conn.Pipeline(commands...)
+}
+
+// connect opens the watcher's connection, unless it has one.
+func (w *watcher) connect() (err error) {
+	if w.conn == nil {
+		w.conn, err = w.Dial("")
+	}
+	return err
 }
 
 func (w *watcher) answer(c *Cell) ([]string, error) {
@@ -223,6 +229,9 @@ var busy = lazyre.New(`_(in_progress|scheduled):1`)
 
 // ownLine waits for the end of a save in the background, and returns the flags, the master and the slots of the node.
 func (w *watcher) ownLine() ([]string, error) {
+	if err := w.connect(); err != nil {
+		return nil, err
+	}
 	for end := w.conn.Limit(); ; time.Sleep(20 * time.Millisecond) {
 		replies, err := w.send([]string{"INFO", "persistence"}, []string{"CLUSTER", "NODES"})
 		if err != nil {
