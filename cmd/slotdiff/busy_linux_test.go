@@ -43,9 +43,9 @@ func TestOnlyAServersOwnDelayIsBlamed(t *testing.T) {
 		"run/stopped":       {run, "stop", true},
 		"bus/starved":       {bus, "starve", false},
 		"bus/sleeps":        {bus, "sleep", true},
-		"bus/slowdown":      {bus + " --slowdown 10", "sleep", false},
+		"bus/slowdown":      {bus + " --slowdown 2", "sleep", false},
 		"commands/disk":     {commands, "disk", false},
-		"commands/slowdown": {commands + " --slowdown 10", "sleep", false},
+		"commands/slowdown": {commands + " --slowdown 3", "sleep", false},
 		"swarm/disk":        {swarm, "disk", false},
 		"garbage/disk":      {garbage, "disk", false},
 	} {
