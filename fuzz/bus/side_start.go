@@ -36,7 +36,8 @@ func (s *side) start(ctx context.Context, name string) error {
 	if err := s.launch(ctx, name); err != nil || s.gaps.lacks("PSUBSCRIBE") {
 		return err
 	}
-	s.sub.fold, s.sub.noShards = s.fold, s.gaps.lacks("SSUBSCRIBE")
+	s.sub.fold = s.fold
+	s.sub.noShards = s.gaps.lacks("SSUBSCRIBE")
 	return s.sub.open(ctx, s.node.Addr())
 }
 

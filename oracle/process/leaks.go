@@ -79,7 +79,8 @@ func (inc *incarnation) terminate(limit time.Duration) {
 			continue
 		}
 		if _, runs := proc.Get(server); !runs {
-			server, end = 0, inc.meter.In(wrapperExit)
+			server = 0
+			end = inc.meter.In(wrapperExit)
 		}
 	}
 }

@@ -115,7 +115,7 @@ func TestWaitForAnotherServersAnswer(t *testing.T) {
 		text += "\nwait a within=" + limit + "\nECHO wrong:AB:0\n----\n\"wrong:AB:0\"\n"
 	}
 	p := open(t, faulty.Server{Label: development}, faulty.Server{Label: development})
-	// The waits take nine seconds, and up to ten times that on a busy machine. The second would take ten minutes to run out.
+	// The waits take nine seconds, and longer on a busy machine. The second would take ten minutes to run out.
 	out := p.Run(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", text)}, gate.Run{Seed: 1, MaxTime: 3 * time.Minute})
 	if r := resultOf(out); out.NotRun != nil || r.exit() != outcome.ExitOK || r.Steps[outcome.Equal] != 3 {
 		t.Errorf("not run: %s; %s", out.NotRun, r)

@@ -117,7 +117,8 @@ func (s *side) overtime(ctx context.Context) time.Duration {
 	}
 	more := followEvery
 	if waiting, took := s.waiter.other(); !waiting {
-		l.follows, more = false, slowdown.Limit(ctx, l.slack)+took*3/2-l.whole.Stopwatch().Elapsed()
+		l.follows = false
+		more = slowdown.Limit(ctx, l.slack) + took*3/2 - l.whole.Stopwatch().Elapsed()
 	}
 	return max(0, min(more, l.whole.Left()))
 }

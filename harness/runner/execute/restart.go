@@ -119,7 +119,8 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 			spec.Files[d[1]] = acl
 		}
 	}
-	spec.Shared, spec.Pauses = true, false
+	spec.Shared = true
+	spec.Pauses = false
 	spec.Port = nil // the port may have been reused
 	if err := addModule(ctx, f.node.driver, &spec); err != nil {
 		return err

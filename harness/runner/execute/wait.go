@@ -94,7 +94,8 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 				more = cmp.Or(goal.follow(ctx), granted)
 			}
 			if more > 0 {
-				end, over = end.Anew(more), false
+				end = end.Anew(more)
+				over = false
 			}
 		}
 		logged := n.logged()
@@ -115,7 +116,8 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 			return out, nil
 		}
 		if more > 0 {
-			end, over = end.Anew(more), false
+			end = end.Anew(more)
+			over = false
 		}
 		if over = c.side.sightings.settled(c, seen, steady.Passed(), over) || over; over && !c.side.limit.provesNothing {
 			c.side.waits.note(c.Step, seen, false)
@@ -123,7 +125,11 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		out.unexecuted = c.unexecuted(n)
 		hopeless := out.unexecuted != "" || c.side.server.NoCommand(out.Kind, out.Lines) ||
 			c.side.waits.hopeless(c.Step, seen, steady.Passed())
-		if goal.want == nil && quiet.Passed() && !out.split || over || goal.referenceAnswer == nil && hopeless {
+		// A wait without an expected answer ends once its answer has stopped changing.
+		hasSettled := goal.want == nil && quiet.Passed() && !out.split
+		// A hopeless wait goes on if the reference may still say what to wait for.
+		givesUp := goal.referenceAnswer == nil && hopeless
+		if hasSettled || over || givesUp {
 			return out, nil
 		}
 		if err := pause(ctx, min(interval, max(end.Left(), pollMin)), logged); err != nil {

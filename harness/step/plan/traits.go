@@ -46,7 +46,8 @@ type Traits struct {
 // TraitsOf reads the traits of a case from its steps.
 func TraitsOf(c *verb.Case) *Traits {
 	t := &Traits{Relayed: verb.Relayed(c.Steps), Replaced: map[string]bool{}, ExitsAfter: map[*verb.Reading]string{}, GoesDownAgain: goesDownAgain(c)}
-	t.NativeConf, t.NoConf = c.Header.NativeConf, c.Header.NoConf
+	t.NativeConf = c.Header.NativeConf
+	t.NoConf = c.Header.NoConf
 	t.steps = c.Steps
 	for i, st := range c.Steps {
 		switch op := st.Op.(type) {

@@ -101,7 +101,7 @@ type Node struct {
 	name, dir, conf string
 	spare           *oracle.Port // an extra bus port if the case asks for one, or nil
 	release         func()
-	startLimit      time.Duration // that of the spec
+	startLimit      time.Duration // NodeSpec.StartLimit; zero leaves the limit to the driver
 	complained      atomic.Bool   // the server has logged that its disk is full
 	lackedRoom      atomic.Bool   // a check has found that the disk is full
 }
