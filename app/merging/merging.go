@@ -49,7 +49,7 @@ func Merge(o Options, roots []string) error {
 	}
 	dirs := found.Finished
 	for _, dir := range dirs {
-		if err := fileutil.CheckContained(dir); err != nil {
+		if err := fileutil.CheckReadable(dir); err != nil {
 			return fmt.Errorf("merge: %w", err)
 		}
 	}
@@ -149,7 +149,7 @@ func MergeBugs(into string, dirs []string, stdout io.Writer) error {
 		if _, err := os.ReadDir(dir); err != nil {
 			return fmt.Errorf("merge: %w", err)
 		}
-		if err := fileutil.CheckContained(dir); err != nil {
+		if err := fileutil.CheckReadable(dir); err != nil {
 			return fmt.Errorf("merge: %w", err)
 		}
 		if runs, _ := evidence.FindRuns(dir); runs.Finished != nil || tracker.IsFolder(dir) { // FindRuns fails if it finds no run, which is fine here

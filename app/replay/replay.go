@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/textfile"
 )
@@ -28,8 +29,6 @@ const (
 	findingFile = "finding.json"
 	reproFile   = "repro" + scenario.Ext
 
-	// maxRecords is the size of the largest log that is read.
-	maxRecords = 256 << 20
 	// maxListed is how many choices an error lists.
 	maxListed = 20
 )
@@ -98,7 +97,7 @@ func parseRecord(text []byte, dir string) (Record, error) {
 
 // readText returns a file's text as UTF-8 with plain line ends.
 func readText(file string) ([]byte, error) {
-	data, err := textfile.ReadAtMost(file, maxRecords)
+	data, err := textfile.ReadAtMost(file, fileutil.MaxStored)
 	if err != nil {
 		return nil, err
 	}

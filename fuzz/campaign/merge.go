@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // part is a campaign that is merged with others.
@@ -34,7 +35,7 @@ func IsCampaign(dir string) bool {
 	var s struct {
 		Engine string `json:"engine"`
 	}
-	b, err := os.ReadFile(filepath.Join(dir, "summary.json"))
+	b, err := fileutil.ReadIn(dir, "summary.json")
 	return err == nil && json.Unmarshal(b, &s) == nil && s.Engine != ""
 }
 
@@ -203,7 +204,7 @@ func (p *part) Origin() evidence.Origin {
 
 // readLog returns the lines of a campaign's log.jsonl, by the name of each finding's directory.
 func readLog(dir string) (map[string]evidence.Line, error) {
-	text, err := os.ReadFile(filepath.Join(dir, "log.jsonl"))
+	text, err := fileutil.ReadIn(dir, "log.jsonl")
 	if err != nil {
 		return nil, err
 	}
@@ -290,9 +291,10 @@ func (s *Summary) joinFindings(parts []*part) error {
 func (s *Summary) adopt(g *triage.Finding, p *part) (evidence.Line, error) {
 	slug := filepath.Base(filepath.FromSlash(g.Dir))
 	line := p.log[slug]
-	here, there := filepath.Join(s.Dir, "findings", slug), filepath.Join(p.dir, "findings", slug)
-	if err := os.CopyFS(here, os.DirFS(there)); err != nil {
-		return line, fmt.Errorf("finding %s: %w", there, err)
+	folder := filepath.Join("findings", slug)
+	here := filepath.Join(s.Dir, folder)
+	if err := fileutil.CopyIn(here, p.dir, folder); err != nil {
+		return line, fmt.Errorf("finding %s: %w", filepath.Join(p.dir, folder), err)
 	}
 	is := filepath.ToSlash(filepath.Join(here, filepath.Base(filepath.FromSlash(g.Path))))
 	g.Dir, g.Path, g.Replay = here, filepath.FromSlash(is), evidence.WithCase(g.Replay, evidence.Absolute(is))

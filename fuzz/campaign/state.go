@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -168,7 +167,7 @@ func updateReplays(findings []*triage.Finding, engine string) {
 
 // readJSON reads a state or a summary into v, whose field version must then be stateVersion.
 func readJSON(file string, v any, version *int) error {
-	b, err := os.ReadFile(file)
+	b, err := fileutil.ReadIn(filepath.Dir(file), filepath.Base(file))
 	if err != nil {
 		return err
 	}

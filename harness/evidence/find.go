@@ -37,7 +37,7 @@ func FindRuns(paths ...string) (found Found, _ error) {
 				n, found.Unfinished = n+1, append(found.Unfinished, name)
 				return fs.SkipDir
 			}
-			text, err := os.ReadFile(filepath.Join(name, "summary.json"))
+			text, err := fileutil.ReadIn(name, "summary.json")
 			if errors.Is(err, fs.ErrNotExist) {
 				return nil
 			} else if err != nil {

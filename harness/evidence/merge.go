@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence/mark"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -209,11 +209,11 @@ func (r *Run) take(sh *shard, n int) error {
 	if err := r.takeLog(sh); err != nil {
 		return err
 	}
-	if env, err := os.ReadFile(filepath.Join(sh.dir, "env.json")); err == nil {
+	if env, err := fileutil.ReadIn(sh.dir, "env.json"); err == nil {
 		r.write(fmt.Sprintf("env/%d.json", n+1), env)
 	}
 	var lock Lock
-	if text, err := os.ReadFile(filepath.Join(sh.dir, "repro.lock")); err == nil {
+	if text, err := fileutil.ReadIn(sh.dir, "repro.lock"); err == nil {
 		if err := json.Unmarshal(text, &lock); err != nil {
 			return fmt.Errorf("repro.lock: %w", err)
 		}
@@ -234,7 +234,7 @@ func (r *Run) adopt(sh *shard, refs []string) []string {
 		if !filepath.IsLocal(filepath.FromSlash(ref)) {
 			continue
 		}
-		data, err := os.ReadFile(filepath.Join(sh.dir, filepath.FromSlash(ref)))
+		data, err := fileutil.ReadIn(sh.dir, filepath.FromSlash(ref))
 		if err != nil {
 			continue
 		}
@@ -253,7 +253,7 @@ func (r *Run) adopt(sh *shard, refs []string) []string {
 
 // takeLog copies the log lines of the results that count.
 func (r *Run) takeLog(sh *shard) error {
-	text, err := os.ReadFile(filepath.Join(sh.dir, "log.jsonl"))
+	text, err := fileutil.ReadIn(sh.dir, "log.jsonl")
 	if err != nil {
 		return cause(err)
 	}

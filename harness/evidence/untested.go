@@ -2,11 +2,11 @@ package evidence
 
 import (
 	"cmp"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // LcovFile is the name of the target's coverage in a run directory.
@@ -108,7 +108,7 @@ func (r *Run) mergeUntested(shards []*shard) (merged *Untested) {
 			missing = append(missing, name)
 			continue
 		}
-		data, err := os.ReadFile(filepath.Join(sh.dir, LcovFile))
+		data, err := fileutil.ReadIn(sh.dir, LcovFile)
 		lcov = append(lcov, data...)
 		merged.Coverage = cmp.Or(merged.Coverage, &Coverage{Probes: u.Coverage.Probes})
 		if !merged.Coverage.add(u.Coverage) || err != nil && !u.Coverage.Probes {

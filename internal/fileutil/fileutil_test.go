@@ -1,8 +1,12 @@
 package fileutil
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -86,5 +90,32 @@ func TestCheckContained(t *testing.T) {
 		if err := CheckContained(dir); (err == nil) != contained {
 			t.Errorf("a link to %s: %v", to, err)
 		}
+	}
+}
+
+func TestForeignFilesAreRefused(t *testing.T) {
+	mine := filepath.Join(t.TempDir(), "mine")
+	must(t, os.WriteFile(mine, []byte("private"), 0o644))
+	for want, create := range map[string]func(file string) error{
+		"larger than the limit of 256 MiB": func(file string) error {
+			return errors.Join(os.WriteFile(file, nil, 0o644), os.Truncate(file, MaxStored+1))
+		},
+		"not a regular file": func(file string) error { return syscall.Mkfifo(file, 0o644) },
+		"log.jsonl":          func(file string) error { return os.Symlink(mine, file) },
+	} {
+		dir := t.TempDir()
+		must(t, create(filepath.Join(dir, "log.jsonl")))
+		_, readErr := ReadIn(dir, "log.jsonl")
+		for _, err := range []error{readErr, CheckReadable(dir)} {
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want %q", err, want)
+			}
+		}
+	}
+	if text, err := ReadIn(filepath.Dir(mine), "mine"); string(text) != "private" {
+		t.Errorf("a regular file: %q, %v", text, err)
+	}
+	if _, err := ReadIn(filepath.Dir(mine), "missing"); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a missing file: %v", err)
 	}
 }

@@ -2,7 +2,6 @@ package fileutil
 
 import (
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -49,23 +48,4 @@ func isRun(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, "summary.json"))
 	_, stateErr := os.Stat(filepath.Join(dir, "state.json"))
 	return err == nil || stateErr == nil
-}
-
-// CheckContained returns an error if a symbolic link below dir could lead out of it. slotdiff makes no such link, and would copy, overwrite or delete
-// the user's files through one in somebody else's directory. A link to an entry of its own directory is safe, since that entry is checked too.
-func CheckContained(dir string) error {
-	return fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
-		if err != nil {
-			return fmt.Errorf("%s: %w", dir, err)
-		}
-		if e.Type()&fs.ModeSymlink == 0 {
-			return nil
-		}
-		link := filepath.Join(dir, name)
-		to, err := os.Readlink(link)
-		if err == nil && (to != filepath.Base(to) || !filepath.IsLocal(to)) {
-			err = fmt.Errorf("%s is a symbolic link to %q, outside its folder; remove it, or put a copy in its place", link, to)
-		}
-		return err
-	})
 }

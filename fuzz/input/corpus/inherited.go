@@ -18,7 +18,7 @@ const inheritedFile = "inherited.txt"
 
 // ReadInherited returns, by digest, whether the reference has each failure that a corpus records. It skips the lines that it cannot read.
 func ReadInherited(dir string) (map[string]bool, error) {
-	text, err := os.ReadFile(filepath.Join(dir, inheritedFile))
+	text, err := fileutil.ReadIn(dir, inheritedFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("corpus: %w", err)
 	}

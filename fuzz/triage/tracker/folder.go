@@ -222,7 +222,7 @@ func (b *Bug) writeReproducer(dir string) error {
 	old, _ := readText(file) // it only names the directory
 	for _, name := range b.ownFiles() {
 		from := filepath.Join(dir, name)
-		err := copyIfMissing(filepath.Join(earlierDir(dir, old), name), from)
+		err := copyIfMissing(earlierDir(dir, old), dir, name)
 		if err == nil && from != file {
 			err = os.Remove(from)
 		}

@@ -165,16 +165,17 @@ func copyMissing(to, from string, skipped []string) error {
 	})
 	for _, name := range names {
 		if err == nil {
-			err = copyIfMissing(filepath.Join(to, name), filepath.Join(from, name))
+			err = copyIfMissing(to, from, name)
 		}
 	}
 	return err
 }
 
-func copyIfMissing(to, from string) error {
-	data, err := os.ReadFile(from)
+// copyIfMissing copies the file name from one folder to another.
+func copyIfMissing(to, from, name string) error {
+	data, err := fileutil.ReadIn(from, name)
 	if err != nil {
 		return err
 	}
-	return writeIfMissing(to, data)
+	return writeIfMissing(filepath.Join(to, name), data)
 }

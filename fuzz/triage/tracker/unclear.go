@@ -240,6 +240,6 @@ func copyTree(to, from string) error {
 		if err != nil || !d.Type().IsRegular() {
 			return err
 		}
-		return copyIfMissing(filepath.Join(to, name), filepath.Join(from, name))
+		return copyIfMissing(to, from, name)
 	})
 }

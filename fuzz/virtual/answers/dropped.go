@@ -57,7 +57,7 @@ func ReadDropped(dir string) (DroppedTraces, error) {
 	}
 	traces := DroppedTraces{}
 	for _, e := range entries {
-		text, readErr := os.ReadFile(filepath.Join(dir, folder, e.Name()))
+		text, readErr := fileutil.ReadIn(dir, filepath.Join(folder, e.Name()))
 		if err = errors.Join(err, readErr); bytes.Contains(text, []byte(mark)) {
 			traces[path.Join(folder, e.Name())] = text
 		}

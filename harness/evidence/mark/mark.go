@@ -49,7 +49,7 @@ func Exists(dir string) bool {
 
 // Read reads the mark of an unfinished directory. Its error says that nobody knows what that process has seen.
 func Read(dir string) (m Mark, err error) {
-	text, err := os.ReadFile(filepath.Join(dir, File))
+	text, err := fileutil.ReadIn(dir, File)
 	if err == nil {
 		err = json.Unmarshal(text, &m)
 	}
