@@ -23,7 +23,7 @@ import (
 // Forever is longer than any run.
 const Forever = 365 * 24 * time.Hour
 
-// Time tells the time. The zero value is real time.
+// Time is a source of the current time. The zero value is real time.
 type Time struct{ virtual runenv.Clock }
 
 // With returns a context in which this package uses c.

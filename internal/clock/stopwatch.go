@@ -92,7 +92,7 @@ func (s Stopwatch) watching(more []*Meter, maxAge time.Duration) Stopwatch {
 type lap struct {
 	// real is the time without standstills, and own is the servers' own time.
 	real, own time.Duration
-	// used and heldUp are the most processor time, and the longest wait for a processor, that one of the servers has had.
+	// used and heldUp are the most processor time, and the longest wait for a processor, that any single server has had.
 	used, heldUp time.Duration
 	// waits is set if a server is being held up, and own may therefore be too long.
 	waits bool
@@ -117,10 +117,10 @@ func (s Stopwatch) lap(maxAge time.Duration) lap {
 // Elapsed returns the servers' own time since the start.
 func (s Stopwatch) Elapsed() time.Duration { return s.lap(fresh).own }
 
-// Used returns the most processor time that one of the servers has had since the start.
+// Used returns the most processor time that any single server has had since the start.
 func (s Stopwatch) Used() time.Duration { return s.lap(fresh).used }
 
-// HeldUp returns for how long the machine has held up one of the servers since the start.
+// HeldUp returns for how long the machine has held up any single server since the start.
 func (s Stopwatch) HeldUp() time.Duration { return s.lap(fresh).heldUp }
 
 // HeldUpSoFar returns for how long the machine has held up the server at an address since that server started.

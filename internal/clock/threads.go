@@ -19,7 +19,7 @@ type thread struct {
 	ready bool
 }
 
-// threadsOf returns the threads of some processes by their ids, and with descend also those of the processes' descendants.
+// threadsOf returns the threads of some processes by their ids, and with descend also the threads of their descendants.
 func threadsOf(pids []int, descend bool) map[string]thread {
 	var queue []string
 	for _, pid := range pids {

@@ -67,6 +67,7 @@ func TestPressure(t *testing.T) {
 func TestPressureOfManyTasks(t *testing.T) {
 	t.Parallel()
 	p := pressure{starts: newGate()}
+	p.running.Store(fewCases() + 1)
 	p.note(0, 2*crowd*runtime.NumCPU(), pressureTick)
 	if p.high() {
 		t.Error("a moment of many tasks counts for pressure")
@@ -84,6 +85,32 @@ func TestPressureOfManyTasks(t *testing.T) {
 	}
 	if !p.high() {
 		t.Error("a case begins while its first server would wait for others to start")
+	}
+}
+
+func TestLoadOfOtherProgramsIsNoPressure(t *testing.T) {
+	t.Parallel()
+	full := crowd * runtime.NumCPU()
+	loops := 2 * full
+	p := pressure{starts: newGate()}
+	for _, moment := range []struct {
+		what  string
+		cases int64
+		tasks int
+		high  bool
+	}{
+		{"only other programs run", 0, loops, false},
+		{"the cases add a few tasks", 20, loops + full/2, false},
+		{"the cases add too many", 60, loops + 2*full, true},
+		{"the other programs have ended", 60, 1, false},
+		{"the cases alone have as many tasks as those programs had", 60, loops, true},
+		{"other programs keep the tasks runnable while the cases end", fewCases(), loops, false},
+	} {
+		p.running.Store(moment.cases)
+		p.note(0, moment.tasks, 10*halfLife)
+		if p.high() != moment.high {
+			t.Errorf("%s: pressure is %v, want %v", moment.what, p.high(), moment.high)
+		}
 	}
 }
 
