@@ -111,11 +111,6 @@ func (l *LogBuffer) Listen(want string, seen chan<- struct{}) func(p []byte) {
 	}
 }
 
-// isCrash excludes uncaught errors and leaks, because a program also prints those when it rejects its configuration and exits.
-func isCrash(r *crash.Report) bool {
-	return r != nil && (r.Class == crash.Fatal || r.Class == crash.Warning)
-}
-
 // LogExcerpt returns the lines of a log that show why a server ended: the message and the top frames of a crash report, or else the
 // last lines.
 func LogExcerpt(log string) string {
@@ -123,15 +118,13 @@ func LogExcerpt(log string) string {
 	return excerpt
 }
 
-// NewExitError describes an unexpected exit. log is the log of that incarnation.
+// NewExitError describes an exit. log is the log of that incarnation. A leak is no crash, because it is found after the server has decided to exit.
 func NewExitError(node, status, log string) *ExitError {
 	report, excerpt := crash.Explain(crash.Announce(log, status))
-	crashed := isCrash(report) || strings.HasPrefix(status, "signal: segmentation") ||
-		strings.HasPrefix(status, "signal: aborted") || strings.HasPrefix(status, "signal: bus error") ||
-		status == "exit status 134" || status == "exit status 139" // SIGABRT and SIGSEGV, as a shell or docker run reports them
-	e := &ExitError{Node: node, Status: status, Crashed: crashed, Log: excerpt}
+	e := &ExitError{Node: node, Status: status, Crashed: crash.IsFatal(crash.SignalIn(status)), Log: excerpt}
 	if report != nil {
 		e.Cause = report.Key()
+		e.Crashed = e.Crashed || report.Class != crash.Leak
 	}
 	return e
 }

@@ -75,8 +75,12 @@ type Node interface {
 	// Done is closed when the current incarnation of the server has exited, for any reason.
 	Done() <-chan struct{}
 
-	// Err returns an *ExitError if the server exited unexpectedly. It returns nil while the server runs, and after Kill or Stop.
+	// Err returns an *ExitError if the server has exited by itself. It returns nil while the server runs, and after Kill or Stop.
 	Err() error
+
+	// AllowExit says whether the server's input may ask it to exit, as SHUTDOWN does. The caller then judges an exit without a crash itself.
+	// Otherwise every exit is a failure. It is false for a new node, and lasts over a restart.
+	AllowExit(allowed bool)
 
 	// Stop ends the server without a grace period, releases its ports and removes its files, so read any that you need first. It is
 	// idempotent. Only a sanitizer build gets time to exit; see [Identity].
@@ -233,13 +237,23 @@ func (e *StartError) Unwrap() error { return e.Cause }
 // KilledForMemory is the [ExitError].Status of a server that the kernel has killed to free memory.
 const KilledForMemory = "signal: killed for lack of memory"
 
-// ExitError describes a server that exited unexpectedly.
+// ExitError describes a server that has exited by itself.
 type ExitError struct {
 	Node    string
 	Status  string // "exit status 1", "signal: segmentation fault (core dumped)"
-	Crashed bool   // the log has a crash report or a failed assertion, or the server died of its own signal
+	Crashed bool   // the log has a crash report, a panic or a failed assertion, or the server died of a fatal signal
+	Unasked bool   // it is neither a refusal to start, nor an exit that [Node.AllowExit] has allowed
 	Log     string // the last lines of the log, or an excerpt of the crash report
 	Cause   string // the report's summary, such as "heap-use-after-free in f < g"; empty without a report
+}
+
+// Failed reports whether the exit is a failure of the server, whatever its input was.
+func (e *ExitError) Failed() bool { return e.Crashed || e.Unasked }
+
+// HasFailed reports whether err is the exit of a server that has [ExitError.Failed].
+func HasFailed(err error) bool {
+	exit, exited := errors.AsType[*ExitError](err)
+	return exited && exit.Failed()
 }
 
 func (e *ExitError) Error() string {

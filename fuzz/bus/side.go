@@ -134,8 +134,7 @@ func (s *side) hasCrashed() bool {
 	if s.node == nil {
 		return false
 	}
-	exit, ok := errors.AsType[*oracle.ExitError](client.Ended(s.node))
-	return ok && exit.Crashed
+	return oracle.HasFailed(client.Ended(s.node))
 }
 
 // closeLinks closes all links. From now on only links that the node dials under id are accepted.

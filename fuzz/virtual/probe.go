@@ -100,7 +100,7 @@ func (b *Build) checkStart(ctx context.Context, library string) error {
 	}
 	err := start()
 	first, hasEnded := errors.AsType[*endedError](err)
-	if !hasEnded || !first.exit.Crashed {
+	if !hasEnded || !first.exit.Failed() {
 		return err
 	}
 	probing, build := b.probingStart(ctx), register.BuildOf(b.Driver)

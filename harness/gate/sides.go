@@ -104,7 +104,6 @@ func OpenSides(ctx context.Context, o Servers) (*Sides, error) {
 		out.Pace = o.Pace
 	}
 	o.Failed = func(err error) { failures.Target.AddFailedStart(ctx, err) }
-	o.Suspect = func(exit *oracle.ExitError) func() { return failures.Target.SuspectStart(ctx, exit) }
 	target, err := OpenSpec(ctx, "--target", o.Target, o.Extras)
 	o.Failed(err)
 	if err == nil && target.Recorded() {

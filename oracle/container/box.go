@@ -31,9 +31,6 @@ const (
 	logName = "redis.log"
 )
 
-// readyLine is what Redis and its forks log once they accept connections.
-const readyLine = "Ready to accept connections"
-
 // box is the place of one server: a container, or a share of one, and a directory that it has in common with this machine. Its server is
 // stopped, a node, or idle. An idle server is a former node that has no peers and no keys, accepts no new clients, and keeps its bus port
 // until it becomes the next node.
@@ -376,7 +373,7 @@ const (
 	longestLook = 40 * time.Millisecond
 )
 
-// awaitReady waits until readyLine appears in the log after mark.
+// awaitReady waits until launch.ReadyLine appears in the log after mark.
 func (b *box) awaitReady(ctx context.Context, mark int) error {
 	path := filepath.Join(b.dir, logName)
 	done := b.doneChan()
@@ -386,14 +383,14 @@ func (b *box) awaitReady(ctx context.Context, mark int) error {
 		case <-ctx.Done():
 		case <-time.After(pause):
 		}
-		if text, err := os.ReadFile(path); err == nil && len(text) > mark && strings.Contains(string(text[mark:]), readyLine) {
+		if text, err := os.ReadFile(path); err == nil && len(text) > mark && strings.Contains(string(text[mark:]), launch.ReadyLine) {
 			return nil
 		}
 		select {
 		case <-done:
 			return launch.ErrEnded
 		case <-ctx.Done():
-			return fmt.Errorf("no line %q in its log: %w", readyLine, ctx.Err())
+			return fmt.Errorf("no line %q in its log: %w", launch.ReadyLine, ctx.Err())
 		default:
 		}
 	}

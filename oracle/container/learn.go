@@ -169,8 +169,8 @@ func (b *box) awaitIdle(ctx context.Context, addr netip.AddrPort) error {
 	if err := (launch.Wait{Addr: addr, Ended: b.doneChan()}).Await(ctx); err != nil {
 		return err
 	}
-	if !strings.Contains(b.log(), readyLine) {
-		return fmt.Errorf("no line %q in its log", readyLine)
+	if !strings.Contains(b.log(), launch.ReadyLine) {
+		return fmt.Errorf("no line %q in its log", launch.ReadyLine)
 	}
 	return nil
 }

@@ -125,7 +125,7 @@ func (n *node) verify(ctx context.Context) error {
 	n.mu.Unlock()
 	log := func() string {
 		log := n.box.log()
-		if log = log[min(n.mark, len(log)):]; !n.d.custom() && !strings.Contains(log, readyLine) {
+		if log = log[min(n.mark, len(log)):]; !n.d.custom() && !strings.Contains(log, launch.ReadyLine) {
 			log = n.box.output(ctx, "30") + log // first, because an excerpt shows the end
 		}
 		return log
@@ -151,6 +151,7 @@ func (n *node) verify(ctx context.Context) error {
 		}
 		return fail("wait for readiness", err)
 	}
+	n.SetServing(true)
 	if n.d.custom() {
 		return nil
 	}
@@ -252,6 +253,7 @@ func (n *node) Restart(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(transport.With(ctx, n.TLS))
 	defer cancel()
 	defer context.AfterFunc(n.d.nodes.Closing, cancel)()
+	n.SetServing(false)
 	n.mu.Lock()
 	n.wanted = false
 	n.mark, n.started = len(n.box.log()), time.Now()

@@ -12,6 +12,9 @@ import (
 // redisLogLine matches a line that Redis writes only if its log level allows it.
 var redisLogLine = lazyre.New(`^\d+:([A-Z] \d+ \w+ \d+ |signal-handler )`)
 
+// reportedSignals are the signals for which Redis writes a report (debug.c:setupSigSegvHandler).
+var reportedSignals = []syscall.Signal{syscall.SIGSEGV, syscall.SIGBUS, syscall.SIGFPE, syscall.SIGILL, syscall.SIGABRT}
+
 // Announce returns the log of a process that has ended with a status, with the heading that Redis's report lacks at "loglevel nothing".
 // Any other log is returned as it is.
 //
@@ -19,8 +22,8 @@ var redisLogLine = lazyre.New(`^\d+:([A-Z] \d+ \w+ \d+ |signal-handler )`)
 // A signal gets the key that it has at any other level. The text of an assertion or a panic is lost, so their functions name them.
 func Announce(log, status string) string {
 	const stackHeading = "------ STACK TRACE ------"
-	signal := reportedSignal(status)
-	if signal == 0 || !strings.Contains(log, stackHeading) {
+	signal := SignalIn(status)
+	if !slices.Contains(reportedSignals, signal) || !strings.Contains(log, stackHeading) {
 		return log
 	}
 	lines := splitLines(log)
@@ -42,15 +45,4 @@ func Announce(log, status string) string {
 		heading = fmt.Sprintf("slotdiff: the exit status says that the server crashed by signal: %d", signal)
 	}
 	return strings.Join(slices.Insert(lines, stack, heading), "\n")
-}
-
-// reportedSignal returns the signal in an exit status if Redis writes a report for it (debug.c:setupSigSegvHandler), and else zero.
-func reportedSignal(status string) syscall.Signal {
-	const shellOffset = 128 // a shell and docker run add it to the signal's number
-	for _, s := range []syscall.Signal{syscall.SIGSEGV, syscall.SIGBUS, syscall.SIGFPE, syscall.SIGILL, syscall.SIGABRT} {
-		if strings.HasPrefix(status, "signal: "+s.String()) || status == fmt.Sprintf("exit status %d", shellOffset+s) {
-			return s
-		}
-	}
-	return 0
 }

@@ -319,6 +319,7 @@ func (n *node) WriteFile(name string, _ []byte) error { return n.d.need(oracle.C
 func (n *node) Kill() error                           { return n.d.need(oracle.CapKill, "") }
 func (n *node) Restart(context.Context) error         { return n.d.need(oracle.CapRestart, "") }
 func (n *node) Pause() error                          { return n.d.need(oracle.CapPause, "") }
+func (*node) AllowExit(bool)                          {} // the engines judge the exit of a server that slotdiff has not started
 func (n *node) Resume() error                         { return n.d.need(oracle.CapPause, "") }
 
 // Stop empties the server, restores its directives and users, and makes it available again.

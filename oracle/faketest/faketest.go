@@ -267,6 +267,7 @@ func (n *node) Log() string                    { return n.d.Log }
 func (n *node) WriteFile(string, []byte) error { return nil }
 func (n *node) Kill() error                    { n.end(nil); return nil }
 func (n *node) Pause() error                   { return nil }
+func (*node) AllowExit(bool)                   {}
 func (n *node) Resume() error                  { return nil }
 func (n *node) Stop() error                    { n.end(nil); n.release(); return nil }
 func (n *node) Done() <-chan struct{}          { n.mu.Lock(); defer n.mu.Unlock(); return n.done }

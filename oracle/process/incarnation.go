@@ -25,7 +25,7 @@ type incarnation struct {
 	cmd   *exec.Cmd
 	out   *output        // the process's output
 	onLog func(p []byte) // receives its log output
-	ready chan struct{}  // closed when the log shows readyLine
+	ready chan struct{}  // closed when the log shows launch.ReadyLine
 	done  chan struct{}  // closed when the process and its log have ended
 
 	// meter measures its own time, and unregister ends that for its ports.

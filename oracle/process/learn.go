@@ -38,7 +38,7 @@ func (d *Driver) learnRedis(ctx context.Context) (probe.Info, error) {
 	// Some servers have only cluster mode.
 	d.defaults = launch.Only("bind", "port", "dir", "logfile", "save")
 	n, err := d.start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
-	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && !exit.Crashed {
+	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && !exit.Failed() {
 		d.defaults["cluster-enabled"] = true
 		if n2, err2 := d.start(ctx, oracle.NodeSpec{Name: "probe", Shared: true}); err2 == nil {
 			n, err = n2, nil
@@ -79,23 +79,16 @@ func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) 
 	return info, err
 }
 
-// startTrial starts a server with the directives that are being tried. Some servers refuse a directive by crashing, so a crash counts as a failure
-// only if a second start does not repeat it.
+// startTrial starts a server with the directives that are being tried. A crash is reported, also if it is the server's way to refuse a directive.
+// A second start then shows whether the directives are the cause, and must be left out.
 func (d *Driver) startTrial(ctx context.Context) (*node, error) {
 	spec := oracle.NodeSpec{Name: "probe"}
-	n, first := d.start(ctx, spec)
-	exit, ok := errors.AsType[*oracle.ExitError](first)
-	if !ok || !exit.Crashed || d.opt.Failed == nil {
-		return n, first
-	}
-	if d.opt.Suspect != nil {
-		defer d.opt.Suspect(exit)()
-	}
 	n, err := d.start(ctx, spec)
-	if _, exited := errors.AsType[*oracle.ExitError](err); !exited {
-		d.opt.Failed(first)
+	if !oracle.HasFailed(err) || d.opt.Failed == nil {
+		return n, err
 	}
-	return n, err
+	d.opt.Failed(err)
+	return d.start(ctx, spec)
 }
 
 // checkAlive finds out whether a server that has not described itself only lacks INFO, or has failed. It returns the failure, or nil.

@@ -50,7 +50,7 @@ func (n *node) NextReport() *crash.Report { return n.current().reports.Next() }
 // newIncarnation prepares a run of the node's server in the process cmd. Its log begins at the current end of the node's log.
 func (n *node) newIncarnation(cmd *exec.Cmd) *incarnation {
 	inc := &incarnation{node: n, mark: n.log.Mark(), cmd: cmd, ready: make(chan struct{}), done: make(chan struct{})}
-	appendLog := n.log.Listen(readyLine, inc.ready)
+	appendLog := n.log.Listen(launch.ReadyLine, inc.ready)
 	inc.onLog = func(p []byte) {
 		n.CheckComplaint(p)
 		appendLog(p)
@@ -162,6 +162,7 @@ func (n *node) launch(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(transport.With(ctx, n.TLS))
 	defer cancel()
 	defer context.AfterFunc(n.d.nodes.Closing, cancel)()
+	n.SetServing(false)
 	place := n.Place(n.Dir())
 	if n.shared {
 		inc, err := n.launchHosted(place.Conf)

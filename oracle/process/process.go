@@ -59,8 +59,6 @@ type Extras struct {
 	Progress func(string)
 	// Failed receives the error of a server that has ended or fallen silent while Open identified it. Open itself goes on.
 	Failed func(error)
-	// Suspect receives a crash at once, while Open finds out whether to report it to Failed. Open then calls cleared.
-	Suspect func(*oracle.ExitError) (cleared func())
 	// Counters receives the coverage counters of the servers, and Breakpoints finds the lines that they execute.
 	Counters    *counters.Store
 	Breakpoints *breakpoints.Set

@@ -15,9 +15,6 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 
-// readyLine is what Redis and its forks log once they accept connections.
-const readyLine = "Ready to accept connections"
-
 // verify waits until the incarnation is ready, and checks that it is the server that answers on its port.
 func (n *node) verify(ctx context.Context, inc *incarnation) error {
 	ctx, cancel := n.Starting(ctx, inc.meter, n.d.opt.StartTimeout)
@@ -35,6 +32,7 @@ func (n *node) verify(ctx context.Context, inc *incarnation) error {
 	if err != nil {
 		return err
 	}
+	n.SetServing(true)
 	n.mu.Lock()
 	n.info = info
 	n.mu.Unlock()
@@ -45,14 +43,14 @@ func (n *node) verify(ctx context.Context, inc *incarnation) error {
 // notices, or the system cannot identify them, which need not stop the run.
 func (n *node) record(pids ...int) { _ = n.d.run.Record(n.Dir(), pids...) }
 
-// awaitRedis waits for readyLine in the log, and then expects Redis's replies.
+// awaitRedis waits for launch.ReadyLine in the log, and then expects Redis's replies.
 func (n *node) awaitRedis(ctx context.Context, inc *incarnation) (info probe.Info, err error) {
 	select {
 	case <-inc.done:
 		return info, n.endedEarly(inc)
 	case <-ctx.Done():
 		if err = ctx.Err(); errors.Is(err, context.DeadlineExceeded) {
-			err = fmt.Errorf("no line %q in its log: %w", readyLine, err)
+			err = fmt.Errorf("no line %q in its log: %w", launch.ReadyLine, err)
 		}
 		return info, n.abandon(inc, "wait for readiness", err)
 	case <-inc.ready:
@@ -84,6 +82,7 @@ func (n *node) awaitScheduled(ctx context.Context, inc *incarnation) error {
 	if inc.hasEnded() {
 		return n.endedEarly(inc)
 	}
+	n.SetServing(true)
 	return nil
 }
 
@@ -103,6 +102,7 @@ func (n *node) awaitCommand(ctx context.Context, inc *incarnation) (info probe.I
 	case err != nil:
 		return info, n.abandon(inc, "wait for readiness", err)
 	}
+	n.SetServing(true) // it has answered, so an exit from here on is no refusal
 	if n.d.learning || n.d.reportsPID {
 		info = launch.Describe(ctx, n.Addr(), n.d.cmd.name)
 	}

@@ -206,4 +206,5 @@ func (*server) Log() string                    { return "" }
 func (*server) WriteFile(string, []byte) error { return errors.ErrUnsupported }
 func (*server) Restart(context.Context) error  { return errors.ErrUnsupported }
 func (*server) Pause() error                   { return errors.ErrUnsupported }
+func (*server) AllowExit(bool)                 {}
 func (*server) Resume() error                  { return errors.ErrUnsupported }

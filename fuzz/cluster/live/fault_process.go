@@ -44,7 +44,7 @@ func (o *operator) launch(ctx context.Context, m *member, s *Server, inherit str
 func startFailure(onFiles bool, err error) error {
 	exit, exited := errors.AsType[*oracle.ExitError](err)
 	switch {
-	case exited && exit.Crashed:
+	case exited && exit.Failed():
 		return crashed(exit)
 	case exited && onFiles:
 		return record.Violated(record.Restarts, "a node does not start from its files", "%v", exit)
@@ -75,6 +75,7 @@ func (o *operator) checkLog(m *member, n oracle.Node) {
 
 // started watches a server that has just come up, and checks that it is the node that it was.
 func (o *operator) started(ctx context.Context, m *member, n oracle.Node) error {
+	n.AllowExit(false)
 	var life int
 	o.locked(func() {
 		m.life++
@@ -94,7 +95,7 @@ func (o *operator) started(ctx context.Context, m *member, n oracle.Node) error 
 		}
 		exit, _ := errors.AsType[*oracle.ExitError](n.Err())
 		o.locked(func() {
-			if exit != nil && (exit.Crashed || m.life == life) {
+			if exit != nil && (exit.Failed() || m.life == life) {
 				o.show(m, record.Change{State: record.Down})
 				o.violate(crashed(exit))
 			}
@@ -185,6 +186,7 @@ func (o *operator) shutDown(ctx context.Context, m *member) error {
 		return nil
 	}
 	defer m.hangUp()
+	n.AllowExit(true)
 	_, err := m.do(ctx, "SHUTDOWN", "SAVE")
 	if _, refused := errors.AsType[*refusal](err); refused {
 		return o.killUnsaved(m, n.Kill)

@@ -37,8 +37,8 @@ type cluster struct {
 	ctx      context.Context
 	cancel   context.CancelFunc
 	patience time.Duration
-	// shutsDown is set while a node may exit without having crashed, and stepping until a trace's last step has ended.
-	shutsDown, stepping bool
+	// stepping is set until a trace's last step has ended.
+	stepping bool
 	// spent is set if the cluster cannot serve another trace. history has the episodes that it has served.
 	spent   bool
 	history []*trace.Trace

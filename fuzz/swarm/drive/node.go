@@ -32,6 +32,8 @@ type node struct {
 	role    trace.Role
 	id      string
 	paused  bool
+	// mayExit is set once the node has been asked to shut down.
+	mayExit bool
 	// admin is the connection of the checks. It may be nil.
 	admin *client.Conn
 }
@@ -57,13 +59,19 @@ func (n *node) violated(check record.Check, cause, format string, args ...any) *
 // crashed returns how the node has ended, unless it runs, was killed, or has obeyed a SHUTDOWN.
 func (n *node) crashed() *record.Violation {
 	exit, ended := errors.AsType[*oracle.ExitError](n.Err())
-	if !ended || n.cluster.shutsDown && isClean(exit) {
+	if !ended || (n.mayExit && isClean(exit)) {
 		return nil
 	}
 	return n.exitViolation(exit)
 }
 
-func isClean(exit *oracle.ExitError) bool { return !exit.Crashed && exit.Status == "exit status 0" }
+// allowExit says whether the node may shut down.
+func (n *node) allowExit(allowed bool) {
+	n.mayExit = allowed
+	n.AllowExit(allowed)
+}
+
+func isClean(exit *oracle.ExitError) bool { return !exit.Failed() && exit.Status == "exit status 0" }
 
 func (n *node) exitViolation(exit *oracle.ExitError) *record.Violation {
 	v := n.violated(record.Crash, failure.Exit(exit).Place(), "%s ends with %s\n%s", n.role, exit.Status, exit.Log)

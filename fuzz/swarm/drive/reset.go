@@ -49,7 +49,11 @@ func (r *run) reset() error {
 	l, pending, err := r.converge(resetWithin)
 	settled := err == nil && pending == nil && l.owner == r.node(trace.Master)
 	r.spent = r.spent || r.open || !settled
-	r.shutsDown = r.shutsDown && r.spent
+	if !r.spent {
+		for _, n := range r.nodes {
+			n.allowExit(false)
+		}
+	}
 	return err
 }
 

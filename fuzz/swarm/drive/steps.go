@@ -18,7 +18,7 @@ import (
 // steps runs the steps in order. If a node crashes, a trace in real time is cut there. In virtual time a shorter one would be another
 // run, because it opens fewer connections.
 func (r *run) steps() error {
-	r.shutsDown, r.stepping = r.mayExit, true
+	r.stepping = true
 	defer func() { r.stepping = false }()
 	r.prepare()
 	defer register.At(r.recording, 0)
@@ -89,6 +89,11 @@ func (r *run) conn(n *node, name string) *conn {
 }
 
 func (r *run) step(s *trace.Step) error {
+	if s.Is("SHUTDOWN") {
+		for _, role := range r.Trace.NodesOf(s) {
+			r.node(role).allowExit(true)
+		}
+	}
 	switch s.Verb {
 	case trace.Load:
 		r.beginLoad(r.Trace.NodesOf(s))

@@ -91,7 +91,7 @@ func (r *run) load(operation string) (what string, err error) {
 	if _, err := n.do("PING"); err != nil { // it opens the connection
 		return "", err
 	}
-	r.shutsDown = true
+	n.allowExit(true)
 	command := []string{"SHUTDOWN", shutdown}
 	if !n.server.Has("save") { // it keeps its data in files of its own
 		command = command[:1]

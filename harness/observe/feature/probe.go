@@ -72,6 +72,9 @@ func (p *prober) probe(ctx context.Context) (*Server, error) {
 	if p.found.prepare == nil { // otherwise the node may be waiting for the hook
 		p.found.ServesLate = p.awaitStart(ctx)
 	}
+	if p.found.ServesLate { // every case will wait for its nodes, so none can show the delay
+		register.BuildOf(d).Add(ctx, failure.LateStart, n.Log())
+	}
 	p.found.StartsFull = p.servesEverySlot(ctx)
 	early := p.refusedEarly(ctx)
 	if err := p.prepare(ctx); err != nil {
@@ -228,10 +231,10 @@ func (p *prober) start(ctx context.Context) (oracle.Node, error) {
 	return n, nil
 }
 
-// refuses reports whether a server exited at its start without crashing.
+// refuses reports whether a server has refused to start.
 func refuses(err error) bool {
 	exit, ok := errors.AsType[*oracle.ExitError](err)
-	return ok && !exit.Crashed
+	return ok && !exit.Failed()
 }
 
 // ask tries every feature and every command of the harness.

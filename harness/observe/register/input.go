@@ -136,7 +136,7 @@ func TryStart(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) error 
 	with := strings.Join(settings, ", ")
 	ctx = Probing(ctx, "a start with "+with, func(ctx context.Context, d oracle.Driver) { _ = TryStart(ctx, d, spec) })
 	err := startAndStop(ctx, d, spec)
-	if exit, exited := errors.AsType[*oracle.ExitError](err); exited && !exit.Crashed {
+	if exit, exited := errors.AsType[*oracle.ExitError](err); exited && !exit.Failed() {
 		BuildOf(d).Add(ctx, failure.Refusal(with), exit.Log)
 	} else if neverGotReady(err) && ctx.Err() == nil {
 		BuildOf(d).Add(ctx, failure.Refusal(with), err.Error())
@@ -147,15 +147,10 @@ func TryStart(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) error 
 // firstStart names the servers that a driver starts while it is opened.
 const firstStart = "its first start"
 
-// SuspectStart is [Build.SuspectIn] for the crash of a server that a driver starts while it is opened.
-func (b *Build) SuspectStart(ctx context.Context, exit *oracle.ExitError) (cleared func()) {
-	return b.SuspectIn(Probing(ctx, firstStart, onlyStart), failure.Exit(exit), exit.Error())
-}
-
 // AddFailedStart records the crash or the hang of the server that a driver starts while it is opened, if err is one.
 func (b *Build) AddFailedStart(ctx context.Context, err error) {
 	ctx = Probing(ctx, firstStart, onlyStart)
-	if exit, exited := errors.AsType[*oracle.ExitError](err); exited && exit.Crashed {
+	if exit, exited := errors.AsType[*oracle.ExitError](err); exited && exit.Failed() {
 		b.Add(ctx, failure.Exit(exit), exit.Error())
 	} else if errors.Is(err, oracle.ErrSilent) && ctx.Err() == nil {
 		b.Add(ctx, failure.Hang, err.Error())

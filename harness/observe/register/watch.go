@@ -105,11 +105,11 @@ func (n *node) record(s failure.Signature, log func() string) {
 	}
 }
 
-// noteExit records a crash, if err is one. Whether a server may exit without crashing is for the engine to say.
+// noteExit records the exit of a server, if err is one and it is a failure.
 func (n *node) noteExit(err error) {
 	exit, exited := errors.AsType[*oracle.ExitError](err)
 	switch {
-	case !exited || !exit.Crashed:
+	case !exited || !exit.Failed():
 	case n.Node == nil:
 		n.record(failure.Exit(exit), exit.Error)
 	default:

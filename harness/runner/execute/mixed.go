@@ -60,6 +60,7 @@ func (s *side) retire(n *node) error {
 
 func (s *side) install(n *node, live oracle.Node, d oracle.Driver) {
 	n.live, n.driver = live, d
+	live.AllowExit(s.traits.MayExit[n.name])
 	s.trace.note("node " + n.name + " is " + d.Identity().String() + " from now on")
 }
 

@@ -83,6 +83,7 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 	}
 	n.auth = n.login == nil && slices.ContainsFunc(spec.Directives, func(d [2]string) bool { return d[0] == "requirepass" && d[1] != "" })
 	s.nodes[spec.Name] = n
+	live.AllowExit(s.traits.MayExit[spec.Name])
 	s.clock.join(live)
 	s.order = append(s.order, spec.Name)
 	s.names.Set(spec.Name, n.identity(""))
@@ -120,7 +121,7 @@ func (s *side) failedStart(ctx context.Context, driver oracle.Driver, name strin
 	switch {
 	case !isStart || !start.OfServer() || ctx.Err() != nil:
 		return Output{}, err
-	case errors.Is(err, oracle.ErrSilent), exited && exit.Crashed:
+	case errors.Is(err, oracle.ErrSilent), exited && exit.Failed():
 		return Output{}, failureAtStart(ctx, name, err)
 	case !exited:
 		return Output{}, &faultError{verdict.Fault{Kind: verdict.FaultHang, Node: name, Detail: err.Error(), Timing: true}}
@@ -158,10 +159,9 @@ func (s *side) accepted(directives [][2]string, server *feature.Server) [][2]str
 
 // failureAtStart returns a [faultError] if err says that the server has crashed or hangs, and otherwise err.
 func failureAtStart(ctx context.Context, node string, err error) error {
-	exit, exited := errors.AsType[*oracle.ExitError](err)
 	switch {
 	case ctx.Err() != nil:
-	case exited && exit.Crashed:
+	case oracle.HasFailed(err):
 		return &faultError{verdict.Fault{Kind: verdict.FaultCrash, Node: node, Detail: err.Error()}}
 	case errors.Is(err, oracle.ErrSilent):
 		return &faultError{verdict.Fault{Kind: verdict.FaultHang, Node: node, Detail: err.Error()}}

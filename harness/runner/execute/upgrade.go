@@ -25,7 +25,7 @@ func (s *side) upgrade(ctx context.Context, n *node) (out Output, err error) {
 	next, spec := s.other(n), n.spec
 	spec.Files, spec.Inherit, spec.Directives = nil, housed.Dir(), s.inMode(n.rewritten(housed.Dir()), next)
 	live, err := next.Start(ctx, spec)
-	if exit, ended := errors.AsType[*oracle.ExitError](err); ended && ctx.Err() == nil && (!exit.Crashed || next != s.driver) {
+	if exit, ended := errors.AsType[*oracle.ExitError](err); ended && ctx.Err() == nil && (!exit.Failed() || next != s.driver) {
 		s.trace.note(err.Error())
 		out = refusal(next.Identity(), exit.Log)
 		out.lacks = ""

@@ -20,6 +20,8 @@ type Traits struct {
 	// Relayed holds the nodes whose bus links a step cuts, heals or delays through a relay. Replaced holds the nodes that "restart make=other"
 	// replaces with another server.
 	Relayed, Replaced map[string]bool
+	// MayExit holds the nodes that have an "exits" step.
+	MayExit map[string]bool
 	// ExitsAfter maps each step that comes right before an "exits" step to the node that may already end during it.
 	ExitsAfter map[*verb.Reading]string
 	// OwnProcess is set if a step acts on the process of a node, which that node therefore cannot share with others.
@@ -46,6 +48,7 @@ type Traits struct {
 // TraitsOf reads the traits of a case from its steps.
 func TraitsOf(c *verb.Case) *Traits {
 	t := &Traits{Relayed: verb.Relayed(c.Steps), Replaced: map[string]bool{}, ExitsAfter: map[*verb.Reading]string{}, GoesDownAgain: goesDownAgain(c)}
+	t.MayExit = map[string]bool{}
 	t.NativeConf = c.Header.NativeConf
 	t.NoConf = c.Header.NoConf
 	t.steps = c.Steps
@@ -62,6 +65,7 @@ func TraitsOf(c *verb.Case) *Traits {
 				t.Mixed, t.Replaced[op.Node] = true, true
 			}
 		case *verb.Exits:
+			t.MayExit[st.Actor] = true
 			if i > 0 {
 				t.ExitsAfter[c.Steps[i-1]] = st.Actor
 			}

@@ -28,6 +28,9 @@ const Stall = broken + "turns a node stalls in virtual time"
 // WritesHang describes the hang of a server that PING does not show.
 const WritesHang = "it answers PING, but no longer a write"
 
+// LateStart is the signature of a server whose new nodes answer PING, but refuse keys for a while.
+const LateStart = broken + "a new node refuses keys at first"
+
 // SetUp is the signature of a topology that could not be built.
 const SetUp Signature = "set-up"
 
@@ -147,8 +150,8 @@ func fold(line string) Signature {
 // Refusal returns the signature of a server that exits without a crash, or never gets ready, if it is started with some directives.
 func Refusal(directives string) Signature { return refused + Signature(directives) }
 
-// Refuses reports whether a failure is a [Refusal].
-func (s Signature) Refuses() bool { return s.is(refused) }
+// Refuses reports whether a failure is a [Refusal] or a [LateStart]. slotdiff works around both, so they count only if another build does without that.
+func (s Signature) Refuses() bool { return s.is(refused) || s == LateStart }
 
 // Place is a signature without its kind. One report has the same place whether the server dies of it, survives it or meets it at a restart.
 func (s Signature) Place() string {

@@ -104,6 +104,8 @@ type Node struct {
 	startLimit      time.Duration // NodeSpec.StartLimit; zero leaves the limit to the driver
 	complained      atomic.Bool   // the server has logged that its disk is full
 	lackedRoom      atomic.Bool   // a check has found that the disk is full
+	serving         atomic.Bool   // the present server has got through its start
+	mayExit         atomic.Bool   // the server's input may ask it to exit
 }
 
 // Name implements oracle.Node.

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 
 	"github.com/slotdiff/slotdiff/internal/resources"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // A server on a full disk exits, refuses writes or fails to replicate, and is not to blame for it. Only the disk can show that, never the server: the
@@ -23,14 +22,6 @@ func (n *Node) CheckDisk() {
 	if n.dir != "" && resources.CheckDisk(filepath.Dir(n.dir)) { // cases look at what the node's own directory has
 		n.lackedRoom.Store(true)
 	}
-}
-
-// ExitError is [oracle.NewExitError] for this node, after [Node.CheckDisk]. An exit on a full disk is no crash, whatever its log says: a server may
-// well panic when it cannot write.
-func (n *Node) ExitError(status, log string) *oracle.ExitError {
-	exit := oracle.NewExitError(n.Name(), explainKill(status, n.group.memoryKills), log)
-	exit.Crashed = exit.Crashed && !n.lackedRoom.Load()
-	return exit
 }
 
 // CheckComplaint checks the disk of the node's files if a part of its log says for the first time that the disk is full.
