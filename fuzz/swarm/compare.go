@@ -87,14 +87,11 @@ func (e *Engine) compare(ctx context.Context, target, reference *drive.Result, s
 		}
 	}
 	found, others := c.Pair().Compare()
-	// The cuts depend on how a build reads and writes. They show in the order of commands, and in what a node says of its buffers.
 	if found != nil && c.trace.ShortIO {
-		if c, err = e.runBoth(ctx, e.traits.without(c.trace, shortIO)); err != nil {
+		if c, err = e.withOrWithoutCuts(ctx, c); err != nil {
 			return nil, err
 		}
-		if found, others = c.Pair().Compare(); found == nil {
-			stats.Facts.Add(outcome.NotPromised, 1)
-		}
+		found, others = c.Pair().Compare()
 	}
 	stats.Facts.Merge(others)
 	stats.Facts.Add(outcome.AfterFailure, max(0, c.Steps()-c.target.Transcript.Reached))
@@ -102,6 +99,26 @@ func (e *Engine) compare(ctx context.Context, target, reference *drive.Result, s
 		return nil, nil
 	}
 	return &answers.Mismatch{Input: c, Given: e.opts.Trace != nil, AllowsAdditions: e.gains.allowed, Replay: e.Replay}, nil
+}
+
+// withOrWithoutCuts returns the comparison to examine for an episode whose answers differ under short reads and writes. If all its differences also
+// show without the cuts, that is the simpler run without them. Otherwise it is the episode itself, less the answers that the cuts change on the
+// reference too.
+func (e *Engine) withOrWithoutCuts(ctx context.Context, cut *comparison) (*comparison, error) {
+	uncut, err := e.runBoth(ctx, e.traits.without(cut.trace, shortIO))
+	if err != nil {
+		return nil, err
+	}
+	cut.uncut = &uncut.reference.Transcript
+	if found, _ := uncut.Pair().Compare(); found == nil {
+		return cut, nil
+	}
+	found, _ := cut.Pair().Compare()
+	needsCuts := func(d answers.Difference) bool { return uncut.Pair().At(d.Place) == nil }
+	if slices.ContainsFunc(found, needsCuts) {
+		return cut, nil
+	}
+	return uncut, nil
 }
 
 func (e *Engine) runBoth(ctx context.Context, t *trace.Trace) (*comparison, error) {

@@ -39,37 +39,41 @@ func TestOneChangeIsOneEntry(t *testing.T) {
 	}
 }
 
-// A build that writes its replies in another way may answer otherwise while its writes are cut short. Any other change still shows.
-func TestChangeMustShowWithoutShortIO(t *testing.T) {
-	t.Parallel()
-	tr := traceOf("SET {b}k v", "INFO", "STRLEN {b}k").InVirtualTime(1)
-	tr.ShortIO = true
-	patches := map[string]patch{"STRLEN": always(":-5"), "INFO": func(c call) string {
+// cutTo returns a command that replies 1, and under short reads and writes something else.
+func cutTo(reply string) patch {
+	return func(c call) string {
 		if c.shortIO {
-			return infoWith("gained:7\r\n")(c)
+			return reply
 		}
-		return stock["INFO"](c)
-	}}
-	if v := compareAll(t, patches, nil, tr); v.causes() != "STRLEN: integer of another value" {
-		t.Errorf("got %q", v.causes())
+		return ":1"
 	}
 }
 
-// This is what that rule misses: a wrong answer that needs the cuts passes, and is counted.
-func TestChangeOnlyUnderShortIOIsCounted(t *testing.T) {
+func TestCutsExcuseOnlyWhatTheyChangeOnTheReference(t *testing.T) {
 	t.Parallel()
-	tr := traceOf("SET {b}k v", "STRLEN {b}k").InVirtualTime(1)
-	tr.ShortIO = true
-	e := gateOf(new(store), &store{stream: 1, patches: map[string]patch{"STRLEN": func(c call) string {
-		if c.shortIO {
-			return always(":-5")(c)
+	const wrong = "STRLEN: integer of another value"
+	for name, row := range map[string]struct {
+		reference, target patch
+		causes            string
+		excused           int
+	}{
+		"only the target is wrong under the cuts": {cutTo(":1"), cutTo(":-5"), wrong + " after short reads and writes", 0},
+		"the cuts change both replies":            {cutTo(":2"), cutTo(":3"), "", 1},
+		"the target is also wrong without them":   {cutTo(":2"), always(":-5"), wrong, 0},
+	} {
+		tr := traceOf("SET {b}k v", "STRLEN {b}k").InVirtualTime(1)
+		tr.ShortIO = true
+		reference := &store{patches: map[string]patch{"STRLEN": row.reference}}
+		target := &store{patches: map[string]patch{"STRLEN": row.target}, stream: 1}
+		if v := compareStores(t, reference, target, nil, tr); v.causes() != row.causes {
+			t.Errorf("%s: got %q, want %q", name, v.causes(), row.causes)
 		}
-		return always(":1")(c)
-	}}}, nil)
-	c, _ := e.runBoth(t.Context(), tr) // a store has no errors
-	var stats campaign.Stats
-	if m, err := e.compare(t.Context(), c.target, c.reference, &stats); m != nil || err != nil || stats.Facts[outcome.NotPromised] != 1 {
-		t.Errorf("got %+v, %v and the counts %v", m, err, stats.Facts)
+		e := gateOf(reference, target, nil)
+		c, _ := e.runBoth(t.Context(), tr) // a store has no errors
+		var stats campaign.Stats
+		if _, err := e.compare(t.Context(), c.target, c.reference, &stats); err != nil || stats.Facts[outcome.NotPromised] != row.excused {
+			t.Errorf("%s: got %v and the counts %v", name, err, stats.Facts)
+		}
 	}
 }
 

@@ -21,12 +21,17 @@ type comparison struct {
 	engine            *Engine
 	trace             *trace.Trace
 	reference, target *drive.Result
+	// uncut is the reference's run without short reads and writes. It may be nil.
+	uncut *answers.Transcript
 	// unlimited is set if reruns have no limit on the memory of clients.
 	unlimited bool
 }
 
 func (c *comparison) Pair() answers.Pair {
-	return answers.Pair{Reference: &c.reference.Transcript, Target: &c.target.Transcript, Added: c.engine.gains.Names, Request: c.request}
+	return answers.Pair{
+		Reference: &c.reference.Transcript, Target: &c.target.Transcript, Uncut: c.uncut,
+		Added: c.engine.gains.Names, Request: c.request,
+	}
 }
 
 func (c *comparison) request(step int) []string {

@@ -183,6 +183,22 @@ type Trace struct {
 	Steps []Step
 }
 
+// Checks returns the operations of the [Check] steps in the order in which they run, which has the reloads last. DEBUG RELOAD may drop expired data
+// without notifying a replica, so a later check would blame the server for a difference that no client can cause.
+func (t *Trace) Checks() []string {
+	var others, reloads []string
+	for _, s := range t.Steps {
+		switch {
+		case s.Verb != Check:
+		case s.Args[0] == AfterReload:
+			reloads = append(reloads, s.Args[0])
+		default:
+			others = append(others, s.Args[0])
+		}
+	}
+	return append(others, reloads...)
+}
+
 // Commands counts the steps that have a command.
 func (t *Trace) Commands() (n int) {
 	for i := range t.Steps {

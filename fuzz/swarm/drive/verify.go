@@ -25,10 +25,8 @@ func (r *run) verify() error {
 	r.awaitElections()
 	checks := []func() error{r.checkClients, r.completeMigrations, r.checkData, r.checkStream, r.checkCounter}
 	quick := len(checks) // two of them belong to one check
-	for _, s := range r.Trace.Steps {
-		if s.Verb == trace.Check {
-			checks = append(checks, func() error { return r.checkAfter(s.Args[0]) })
-		}
+	for _, operation := range r.Trace.Checks() {
+		checks = append(checks, func() error { return r.checkAfter(operation) })
 	}
 	for i, check := range checks {
 		if i >= quick && r.Of(r.options.Only) != nil {
@@ -291,6 +289,7 @@ func (r *run) checkCounter() error {
 func (r *run) checkLeaks() {
 	r.spent = true
 	for _, n := range r.nodes {
+		n.allowExit(true)
 		if sanitized, ok := n.Node.(crash.Sanitized); ok {
 			sanitized.Exit()
 		}

@@ -167,10 +167,8 @@ func (p *program) end(v *record.Violation) {
 	if slices.ContainsFunc(steps, func(s trace.Step) bool { return s.Verb == trace.Open }) {
 		p.add("close_slot()")
 	}
-	for _, s := range steps {
-		if s.Verb == trace.Check {
-			p.add("check_after(lambda: %s)", p.operation(s.Args[0]))
-		}
+	for _, operation := range p.trace.With(steps).Checks() {
+		p.add("check_after(lambda: %s)", p.operation(operation))
 	}
 	p.add("%s", cmp.Or(endings[v.Check], "settle()"))
 }

@@ -16,6 +16,8 @@ type Pair struct {
 	Added addition.Names
 	// Request returns the words that a step has sent. It may be nil.
 	Request func(step int) []string
+	// Uncut is the reference's run without short reads and writes, if the pair has run with them. It may be nil.
+	Uncut *Transcript
 	// ofTwoSeeds is set if the runs have different seeds, and so never answer at the same instant.
 	ofTwoSeeds bool
 }
@@ -116,11 +118,20 @@ func (p Pair) compareAt(place Place, reached int) (found []Difference, otherwise
 	default:
 		found = compareCloses(place, len(got) > len(want))
 	}
+	if found != nil && p.cutsMatter(place) {
+		return nil, outcome.NotPromised
+	}
 	for i := range found {
 		found[i].Place = place
 		found[i].NewCommand = p.newCommandOf(&found[i])
 	}
 	return found, otherwise
+}
+
+// cutsMatter reports whether short reads and writes change the reference's own answer at a place. They can change the order in which commands of
+// several clients run, and what a node says of its buffers. Where they fall depends on how a build reads and writes.
+func (p Pair) cutsMatter(place Place) bool {
+	return p.Uncut != nil && Pair{Reference: p.Uncut, Target: p.Reference, ofTwoSeeds: true}.At(place) != nil
 }
 
 // newCommandOf returns the command that a difference only shows to be new: the request names it, and the reference has answered with

@@ -55,8 +55,13 @@ func TestReplies(t *testing.T) {
 		{"INFO", bulk("total_net_output_bytes:1000\r\n"), bulk("total_net_output_bytes:2000\r\n"), "counter: total_net_output_bytes"},
 		{"CLIENT INFO", bulk(fmt.Sprintf(client, 1, 1)), bulk(fmt.Sprintf(client, 2, 2)), "CLIENT INFO: in text multi"},
 		{"ACL LOG", array(bulk(fmt.Sprintf(client, 1, 1))), array(bulk(fmt.Sprintf(client, 2, 1))), "mask"},
-		{"MEMORY STATS", array(bulk("keys.count"), ":1\r\n"), array(bulk("keys.count"), ":2\r\n"), "mask"},             // that rule misses a count
-		{"MEMORY STATS", array(bulk("fragmentation"), bulk("1.5")), array(bulk("fragmentation"), bulk("9.5")), "mask"}, // and a wrong ratio
+		{"MEMORY STATS", array(bulk("keys.count"), ":1\r\n"), array(bulk("keys.count"), ":2\r\n"), "MEMORY STATS: in array integer of another value"},
+		{"MEMORY STATS", array(bulk("db.0"), array(bulk("main"), ":1\r\n")), array(bulk("db.0"), array(bulk("main"), ":2\r\n")), "mask"},
+		{"MEMORY MALLOC-STATS", bulk("a\nb\n"), bulk("a\nc\nd\n"), "mask"},
+		{"MEMORY MALLOC-STATS", bulk("a\nb\n"), ":1\r\n", "MEMORY MALLOC-STATS: integer, not text"},
+		{"XINFO GROUPS", array(array(bulk("lag"), ":1\r\n")), array(array(bulk("lag"), ":3\r\n")), "XINFO GROUPS: field lag of another value"},
+		{"CONFIG GET", array(bulk("repl-backlog-size"), bulk("1")), array(bulk("repl-backlog-size"), bulk("2")), "CONFIG GET: field repl-backlog-size of another value"},
+		{"MEMORY STATS", array(bulk("fragmentation"), bulk("1.5")), array(bulk("fragmentation"), bulk("9.5")), "mask"},
 		{"MEMORY STATS", array(bulk("peak"), ":1\r\n", bulk("fragmentation"), bulk("1.5")), array(bulk("peak"), ":1\r\n"), "MEMORY STATS: lacks fields fragmentation"},
 		{"HELLO", array(bulk("proto"), ":2\r\n"), array(bulk("proto"), ":2\r\n", bulk("zone"), bulk("a")), "HELLO: extra fields zone"},
 		{"COMMAND LIST", array(bulk("get")), array(bulk("get"), bulk("gained")), "reference-lacks"},

@@ -7,7 +7,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/answer/mask"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/observe/counts"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -88,18 +87,19 @@ func (t *Transcript) lines(a Answer) []string {
 		text = strings.ReplaceAll(text, id, name)
 	}
 	lines, _ := mask.Apply(mask.Context{Kind: a.Command}, strings.Split(strings.TrimSuffix(text, "\n"), "\n"))
+	lines = mask.ApplyAllocator(a.Command, lines)
 	if strings.Contains(text, " laddr=") {
 		lines, _ = mask.Apply(mask.Context{Kind: "CLIENT INFO"}, lines)
 	}
 	return lines
 }
 
-// differencesIn converts a divergent part of a reply to differences: none for a measurement, and one per field that only one side has.
+// differencesIn converts a divergent part of a reply to differences. Each field that only one side has is one of them.
 func differencesIn(command string, part *causekey.Divergent) (found []Difference) {
 	for _, name := range part.OneSided {
 		found = append(found, oneSided(part.Key.Subject, name, strings.HasPrefix(part.Key.Got, causekey.ExtraFields)))
 	}
-	if found != nil || part.Inner && counts.IsMeasured(command+"."+part.Field) {
+	if found != nil {
 		return found
 	}
 	d := Difference{Kind: Reply, Part: part.Path, Symptom: part.Key, Joined: part.Joined, About: command, Want: part.Want, Got: part.Got}

@@ -117,7 +117,7 @@ func ForFuzzing(kind string) (masks []Mask) {
 }
 
 // AllFuzzing returns the masks that apply only to what a fuzzer sends.
-func AllFuzzing() []Mask { return slices.Clone(fuzzingMasks) }
+func AllFuzzing() []Mask { return slices.Concat(fuzzingMasks, allocatorMasks) }
 
 // ApplyFuzzing applies the masks of [ForFuzzing] that hide a value. lines itself is left as it was.
 func ApplyFuzzing(kind string, lines []string) []string {

@@ -17,15 +17,13 @@ const (
 	label               // an address, an id, or a trait of the allocator: not at all
 )
 
-var ofAllocator = lazyre.New(` (allocator|fragmentation|rss overhead) `)
-
 // kinds are tried in order on the family of a name, with a blank around each of its words.
 var kinds = []struct {
 	words *lazyre.Regexp
 	kind  kind
 }{
 	{lazyre.New(` (port|ip|id|pid|replid|epoch|serial|ver|version|api) `), label},
-	{ofAllocator, label},
+	{lazyre.New(` (allocator|fragmentation|rss overhead) `), label},
 	{lazyre.New(` (disconnections|exceeded|objects) $`), count},
 	{lazyre.New(` (time|uptime|[mun]?secs?|[mun]s|(milli|micro|nano)?seconds|duration|latency|ttl|lag|age|cpu|clock|timestamp) `), measure},
 	{lazyre.New(` (mem|memory|rss|cow|sizes?|buf|buffers?|overhead|alloc|allocated|peak|perc|ratio|avg|instantaneous) `), measure},
@@ -76,8 +74,3 @@ func Family(name string) string { return classify(name).family }
 
 // IsExact reports whether two builds must have the very same value under a name.
 func IsExact(name string) bool { return kindOf(name) == count }
-
-// IsMeasured reports whether the words of a name say that it is a time, a rate, a size of memory, or a figure of the allocator.
-func IsMeasured(words string) bool {
-	return kindOf(strings.ReplaceAll(words, " ", ".")) == measure || ofAllocator.MatchString(spaced(words))
-}
