@@ -32,7 +32,7 @@ func Run(ctx context.Context, o Options, f Fuzzer) (sum *campaign.Summary, err e
 	}
 	defer func() {
 		if sum == nil && o.combined == nil {
-			err = c.recordFailure(f.Name, err)
+			err = c.recordFailure(ctx, f.Name, err)
 		}
 	}()
 
@@ -80,7 +80,7 @@ func (c *selected) mark(ctx context.Context, engine string) (end func() error, e
 		c.rows = c.combined.rows
 		return func() error { return nil }, nil
 	}
-	if c.start, err = campaign.Begin(c.Output.Dir, c.Resume, engine, c.shard, c.began); err != nil {
+	if c.start, err = campaign.Begin(c.Output.Dir, c.Resume, engine, c.Servers.Settings(ctx, c.Rules), c.shard, c.began); err != nil {
 		return nil, err
 	}
 	c.rows = triage.StoreRows(c.start.Failures(), c.bugs.ForCampaign(), c.Rules.Policy().ReferenceKind)
@@ -115,11 +115,11 @@ func selectEpisodes(o Options) (c selected, err error) {
 
 // recordFailure writes down why a shard could not start, because merge would otherwise take an older result of that shard for the current one. It returns
 // the error to report.
-func (c selected) recordFailure(engine string, err error) error {
+func (c selected) recordFailure(ctx context.Context, engine string, err error) error {
 	if err == nil || c.shard.Count == 1 || c.Resume != "" {
 		return err
 	}
-	return errors.Join(err, campaign.RecordFailure(c.Output.Dir, engine, c.shard, err))
+	return errors.Join(err, campaign.RecordFailure(c.Output.Dir, engine, c.Servers.Settings(ctx, c.Rules), c.shard, err))
 }
 
 // save is the fourth phase. It stores the judge's rulings for later campaigns: new differences in the baseline (--update-baseline) or in fixtures/versions

@@ -46,19 +46,19 @@ func RunInTurns(ctx context.Context, o Options, t Turns) (err error) {
 
 	unmark, err := c.mark(ctx, campaign.Combined)
 	if err != nil {
-		return c.recordFailure(campaign.Combined, fmt.Errorf("fuzz: %w", err))
+		return c.recordFailure(ctx, campaign.Combined, fmt.Errorf("fuzz: %w", err))
 	}
 	defer func() { err = errors.Join(err, unmark()) }()
 
 	r, began := &opened{selected: c}, time.Now()
 	if r.openSides, err = c.openServers(ctx, o.Servers.Oracle != servers.None && !slices.Equal(chosen, []string{"swarm"})); err != nil {
-		return c.recordFailure(campaign.Combined, fmt.Errorf("fuzz: %w", err))
+		return c.recordFailure(ctx, campaign.Combined, fmt.Errorf("fuzz: %w", err))
 	}
 	defer func() { err = errors.Join(err, r.close()) }()
 
 	sum, err := executeInTurns(ctx, r, t, chosen, time.Since(began))
 	if sum == nil {
-		return c.recordFailure(campaign.Combined, err)
+		return c.recordFailure(ctx, campaign.Combined, err)
 	}
 	return ExitError(sum, errors.Join(err, save(r, sum), announce(r, sum)))
 }

@@ -66,7 +66,8 @@ func open(ctx context.Context, o Options, s Selection) (_ context.Context, _ *op
 		return nil, nil, err
 	}
 	r.carrier = register.NewCarrier(s.rest.open, s.episodes.Bus.Searches())
-	if r.start, err = evidence.Begin(o.Output.Dir, mark.Mark{Command: o.Command, Shard: o.Shard, TakenOver: s.rest.takenOver}, time.Now(), r.carrier); err != nil {
+	started := mark.Mark{Command: o.Command, Shard: o.Shard, Settings: o.Servers.Settings(ctx, o.Rules), TakenOver: s.rest.takenOver}
+	if r.start, err = evidence.Begin(o.Output.Dir, started, time.Now(), r.carrier); err != nil {
 		return nil, nil, err
 	}
 	defer func(ctx context.Context) {

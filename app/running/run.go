@@ -18,7 +18,7 @@ func Run(ctx context.Context, o Options, request Request) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = selected.withInvalid(o, err) }()
+	defer func() { err = selected.withInvalid(ctx, o, err) }()
 
 	ctx, r, err := open(ctx, o, selected) // the baselines, both servers and the run directory
 	if err != nil {
@@ -33,7 +33,7 @@ func Run(ctx context.Context, o Options, request Request) (err error) {
 
 // RecordFailure writes a run directory for a shard that failed with err before it could write its own, for example because a server did not start.
 // Otherwise merge would take an older result of that shard for the current one. It returns err, with an exit code added if the run is such a shard.
-func RecordFailure(o Options, err error) error {
+func RecordFailure(ctx context.Context, o Options, err error) error {
 	if err == nil || exit.HasCode(err) || o.Shard == "" {
 		return err
 	}
@@ -44,7 +44,10 @@ func RecordFailure(o Options, err error) error {
 	if unwritten == nil {
 		_, _, unwritten = dir.Finish(func(sum *evidence.Summary) {
 			sum.Meaning = "The shard failed before it ran any case."
-			sum.Shard, sum.Error, sum.Interrupted = o.Shard, err.Error(), true
+			sum.Shard = o.Shard
+			sum.Settings = o.Servers.Settings(ctx, o.Rules)
+			sum.Error = err.Error()
+			sum.Interrupted = true
 			sum.ExitCode = outcome.ExitCode(ending)
 		})
 	}

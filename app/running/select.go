@@ -124,9 +124,9 @@ func (s *Selection) ofShard(o Options, all []*scenario.Case) []*scenario.Case {
 }
 
 // withInvalid returns err, which may be nil, together with the errors of the case files that were left out as invalid.
-func (s *Selection) withInvalid(o Options, err error) error {
+func (s *Selection) withInvalid(ctx context.Context, o Options, err error) error {
 	if s.Invalid == nil {
 		return err
 	}
-	return selection.WithInvalid(RecordFailure(o, err), s.Invalid) // first record the failure: once err has an exit code, it looks like a result
+	return selection.WithInvalid(RecordFailure(ctx, o, err), s.Invalid) // first record the failure: once err has an exit code, it looks like a result
 }

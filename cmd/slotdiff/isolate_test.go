@@ -16,7 +16,7 @@ import (
 func TestRerunIsReportedOnce(t *testing.T) {
 	opt := running.Options{Command: "run", Shard: "1/2", Output: reporting.Options{Dir: t.TempDir()}}
 	for _, code := range []int{0, 1, 3, exit.BisectSkip} {
-		err := selection.WithInvalid(running.RecordFailure(opt, exit.OfRerun(code, nil)), errors.New("a bad case"))
+		err := selection.WithInvalid(running.RecordFailure(t.Context(), opt, exit.OfRerun(code, nil)), errors.New("a bad case"))
 		err = replay.AbortBisect([]string{"--bisect"}, err)
 		var out strings.Builder
 		printError(&out, err)

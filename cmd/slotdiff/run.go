@@ -84,7 +84,7 @@ stands for its fixed bugs.
 			case err == nil:
 				err = running.Run(cmd.Context(), o, request)
 			}
-			return running.RecordFailure(o, err)
+			return running.RecordFailure(cmd.Context(), o, err)
 		},
 	}
 	runFlags(cmd.Flags(), &opt)
@@ -169,7 +169,7 @@ wait that is too short.
 			if err == nil {
 				err = running.Run(cmd.Context(), o, running.Request{Args: args})
 			}
-			return running.RecordFailure(o, err)
+			return running.RecordFailure(cmd.Context(), o, err)
 		},
 	}
 	runFlags(cmd.Flags(), &opt)

@@ -40,7 +40,7 @@ func IsCampaign(dir string) bool {
 }
 
 // Merge combines the shards of a campaign in a new directory below root. It adds up totals and coverage, joins findings with the same
-// cause, and joins the corpora. If a shard ran twice, the newest counts. It also returns the campaign as a run, for reports. Only the
+// cause, and joins the corpora. If a shard ran twice with the same settings, the newest counts. It also returns the campaign as a run, for reports. Only the
 // shards can be resumed, not the result. The reference is another build if policy or every shard says so.
 func Merge(found evidence.Found, root string, now time.Time, policy outcome.Policy) (*Summary, *evidence.Summary, error) {
 	parts, err := readParts(found)
@@ -55,6 +55,8 @@ func Merge(found evidence.Found, root string, now time.Time, policy outcome.Poli
 	if err != nil {
 		return nil, nil, fmt.Errorf("merge: %w", err)
 	}
+	s.Settings = evidence.JoinedSettings(parts)
+	s.addUpSightings(parts)
 	var names []string
 	for _, p := range parts {
 		names = append(names, p.Shard.String())
@@ -122,6 +124,34 @@ func join(dir string, parts []*part) (s *Summary, err error) {
 	return s, s.joinFindings(parts)
 }
 
+// addUpSightings makes the findings of the shards unconfirmed that each has let pass because it hardly ever came, if together they have met it too
+// often. s has the joined findings. Withheld findings cannot be told apart, so they count as one.
+func (s *Summary) addUpSightings(parts []*part) {
+	tooFrequent := map[string]bool{}
+	for _, g := range s.Findings {
+		tooFrequent[joinKey(g)] = g.Outcome() == outcome.Unconfirmed
+	}
+	hasManyWithheld := s.Withheld[outcome.Sighted] > outcome.MostSightings
+	if hasManyWithheld {
+		s.Withheld = s.Withheld.Replaced(outcome.Sighted, outcome.Unconfirmed)
+	}
+	for _, p := range parts {
+		if hasManyWithheld {
+			p.Withheld = p.Withheld.Replaced(outcome.Sighted, outcome.Unconfirmed)
+		}
+		for _, g := range p.Findings {
+			if tooFrequent[joinKey(g)] && g.Outcome().Waits() {
+				g.Ruling = outcome.Unconfirmed
+			}
+		}
+	}
+}
+
+// joinKey is equal for the findings of several shards that are one. A new failure may have the cause of an inherited one.
+func joinKey(g *triage.Finding) string {
+	return fmt.Sprint(g.Ruling.IsInherited(), cmp.Or(g.BugID, g.Cause))
+}
+
 // addShare adds what an engine has done in one shard.
 func (s *Summary) addShare(share Share) {
 	at := slices.IndexFunc(s.Shares, func(old Share) bool { return old.Engine == share.Engine })
@@ -178,12 +208,13 @@ func readParts(found evidence.Found) (parts []*part, err error) {
 			return nil, err
 		}
 	}
-	seen := map[string]bool{}
-	parts = slices.DeleteFunc(parts, func(p *part) bool {
-		superseded := seen[p.Shard.String()]
-		seen[p.Shard.String()] = true
-		return superseded
-	})
+	var kept []*part
+	for _, p := range parts {
+		if !slices.ContainsFunc(kept, func(newer *part) bool { return newer.Origin().IsSameJob(p.Origin()) }) {
+			kept = append(kept, p)
+		}
+	}
+	parts = kept
 	for _, p := range stopped {
 		if !slices.Contains(parts, p) {
 			return nil, fmt.Errorf("%s was stopped after it had seen the target fail: repeat its command with --resume %[1]s", p.dir)
@@ -195,7 +226,7 @@ func readParts(found evidence.Found) (parts []*part, err error) {
 // Origin implements [evidence.Shard].
 func (p *part) Origin() evidence.Origin {
 	return evidence.Origin{
-		Dir: p.dir, Shard: p.Shard.String(), Pipeline: p.Pipeline, Error: p.Error, Build: p.Build,
+		Dir: p.dir, Shard: p.Shard.String(), Settings: p.Settings, Pipeline: p.Pipeline, Error: p.Error, Build: p.Build,
 		Work: [][2]string{{"engine", p.Engine}, {"oracle", p.Oracle}, {"target", p.Target}, {"seed", fmt.Sprint(p.Seed)}, {"corpus", p.Corpus}},
 
 		StartedUTC: p.StartedUTC, HasOpenFailures: p.Interrupted && p.Open != nil,
@@ -259,7 +290,7 @@ func (s *Summary) joinFindings(parts []*part) error {
 	from := map[*triage.Finding]*part{}
 	for _, p := range parts {
 		for _, g := range p.Findings {
-			key := fmt.Sprint(g.Ruling.IsInherited(), cmp.Or(g.BugID, g.Cause)) // a new failure may have the cause of an inherited one
+			key := joinKey(g)
 			old := best[key]
 			if old == nil {
 				own := *g

@@ -56,7 +56,7 @@ func (s *Summary) public() *Summary {
 		SchemaVersion: s.SchemaVersion, PacketID: s.PacketID, Command: s.Command, Dir: s.Dir, Engine: s.Engine, Seed: s.Seed, Shard: s.Shard,
 		Merged: s.Merged, Missing: s.Missing, Corpus: s.Corpus, Oracle: s.Oracle, Target: s.Target, Control: s.Control,
 		Build: s.Build, Pipeline: s.Pipeline, Error: s.Error, TookMS: s.TookMS, Lives: s.Lives, Interrupted: s.Interrupted, Partial: s.Partial,
-		Unsuited: s.Unsuited, Untested: s.Untested, StartedUTC: s.StartedUTC, Open: register.PublicFailures(s.Open),
+		Unsuited: s.Unsuited, Untested: s.Untested, StartedUTC: s.StartedUTC, Settings: s.Settings, Open: register.PublicFailures(s.Open),
 		Stream: s.Stream, Coverage: s.Coverage, Kept: s.Kept, Lacks: s.Lacks, Shares: s.Shares, Outcomes: s.Outcomes, Policy: s.Policy,
 		ExitCode: s.ExitCode, Withheld: maps.Clone(s.Withheld), Findings: []*triage.Finding{}, ByKind: map[cause.Kind]int{},
 		Totals: Totals{

@@ -28,3 +28,37 @@ func TestRareDifferencesOfOnePipeline(t *testing.T) {
 		}
 	}
 }
+
+func TestSightingsAddUpAcrossShards(t *testing.T) {
+	for _, tc := range []struct {
+		what   string
+		shards int
+		each   Summary
+		want   outcome.Outcome
+	}{
+		{"a crash", 2, Summary{Findings: []*triage.Finding{{Count: 1, Ruling: outcome.Sighted}}}, outcome.Sighted},
+		{"a crash", 3, Summary{Findings: []*triage.Finding{{Count: 1, Ruling: outcome.Sighted}}}, outcome.Unconfirmed},
+		{"a crash of both builds", 3, Summary{Findings: []*triage.Finding{{Count: 1, Ruling: outcome.Sighted, ReferenceFailed: true}}}, outcome.Sighted},
+		{"a difference", 2, Summary{Findings: []*triage.Finding{{Count: 1, Ruling: outcome.Rare}}}, outcome.Unconfirmed},
+		{"a withheld crash", 2, Summary{Withheld: outcome.Tally{outcome.Sighted: 1}}, outcome.Sighted},
+		{"a withheld crash", 3, Summary{Withheld: outcome.Tally{outcome.Sighted: 1}}, outcome.Unconfirmed},
+	} {
+		var joined Summary
+		var parts []*part
+		for range tc.shards {
+			parts = append(parts, &part{Summary: new(tc.each)})
+			joined.Withheld.Merge(tc.each.Withheld)
+		}
+		for _, g := range tc.each.Findings {
+			all := *g
+			all.Count = tc.shards
+			joined.Findings = append(joined.Findings, &all)
+		}
+		joined.addUpSightings(parts)
+		for _, p := range parts {
+			if got := p.count().Steps; got[tc.want] != 1 {
+				t.Errorf("%s in each of %d shards: want %s, got %v", tc.what, tc.shards, tc.want, got)
+			}
+		}
+	}
+}

@@ -34,9 +34,10 @@ type Start struct {
 }
 
 // Begin makes and marks the directory of a campaign below root. If resume is not empty, it marks that campaign instead, and takes on its open failures.
-func Begin(root, resume, engine string, shard Shard, now time.Time) (s *Start, err error) {
+func Begin(root, resume, engine, settings string, shard Shard, now time.Time) (s *Start, err error) {
 	s = &Start{isNew: resume == ""}
 	s.mark = mark.Mark{Command: "fuzz " + engine, StartedUTC: evidence.Timestamp(now), Shard: shard.String(), Pipeline: evidence.Pipeline()}
+	s.mark.Settings = settings
 	var earlier []register.Entry
 	if s.isNew {
 		s.dir, err = makeDir(cmp.Or(root, DefaultDir), engine, now)
@@ -129,7 +130,9 @@ func (s *Start) use(build string) error {
 // finish writes the summary, with the failures that are still open, and then removes the mark.
 func (s *Start) finish(sum *Summary, shards ...*Summary) error {
 	if s != nil {
-		sum.StartedUTC, sum.Open = s.mark.StartedUTC, s.carrier.Left()
+		sum.StartedUTC = s.mark.StartedUTC
+		sum.Settings = s.mark.Settings
+		sum.Open = s.carrier.Left()
 	}
 	if _, err := sum.write(shards...); err != nil || s == nil {
 		return err

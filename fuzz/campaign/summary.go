@@ -57,6 +57,8 @@ type Summary struct {
 	Lacks       []Lack            `json:"lacks,omitempty"`
 	// StartedUTC is when it was last started or resumed. A stored summary may lack it.
 	StartedUTC string `json:"started_utc,omitempty"`
+	// Settings is as in [evidence.Summary].
+	Settings string `json:"settings,omitempty"`
 	// Open has the failures of the target whose trial was cut short. A resumed campaign rules on them.
 	Open []register.Entry `json:"open,omitempty"`
 	// Untested has a line for each thing that the engines leave out for these servers.
@@ -204,13 +206,13 @@ func (s *Summary) incomplete() string {
 func isDifferent(g *triage.Finding) bool { return g.Outcome() == outcome.Different }
 
 // RecordFailure leaves a summary below root for a shard that could not start, which [Merge] reports.
-func RecordFailure(root, engine string, shard Shard, failure error) error {
+func RecordFailure(root, engine, settings string, shard Shard, failure error) error {
 	dir, err := newDir(root, engine, time.Now())
 	if err != nil {
 		return err
 	}
 	s := &Summary{
-		SchemaVersion: stateVersion, PacketID: contract.Packet, Dir: dir, Engine: engine, Shard: shard,
+		SchemaVersion: stateVersion, PacketID: contract.Packet, Dir: dir, Engine: engine, Shard: shard, Settings: settings,
 		Pipeline: evidence.Pipeline(), Error: failure.Error(), StartedUTC: evidence.Timestamp(time.Now()),
 	}
 	_, s.Unsuited = errors.AsType[UnsuitedError](failure)

@@ -114,6 +114,9 @@ func (p *Part) describe(g *triage.Finding, policy outcome.Policy) {
 	if o != outcome.Different && o != outcome.Accepted {
 		c.Outcome = o
 	}
+	if o == outcome.Sighted { // the step stands for the first sighting, and a merge adds up all of them
+		p.Facts.Add(o, max(0, g.Count-1))
+	}
 	if !g.Public() {
 		p.Private = []int{step.Line}
 	}

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -12,13 +13,14 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/causekey"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/plural"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // WriteJUnit writes a run as JUnit XML, with one suite and a test case for each case and mode. A fail is a failure. Unknown and
 // oracle-fault are errors, because they say nothing about the target. Known passes with a note. The suite's output lists the causes and the
-// cases that were not run.
+// cases that were not run. If the exit code is not 0, at least one test case has a failure or an error.
 //
 // The output conforms to the strictest schema, junit-10.xsd of Jenkins' xUnit plugin, which has no status attribute for a test case and no
 // total of skipped cases.
@@ -40,6 +42,9 @@ func WriteJUnit(w io.Writer, s *Summary) error {
 			tc.SystemOut = &junit.Output{Data: clean("flaky: " + why)}
 		}
 		suite.AddTestcase(tc)
+	}
+	if s.ExitCode != outcome.ExitOK && suite.Failures+suite.Errors == 0 {
+		suite.AddTestcase(junitEnding(s))
 	}
 	if text := suiteOverview(s); text != "" {
 		suite.SystemOut = &junit.Output{Data: clean(text)}
@@ -97,6 +102,14 @@ func junitCase(c *CaseEntry) junit.Testcase {
 		tc.SystemOut = &junit.Output{Data: clean("known divergence: " + c.Cause + "\n" + shortDiff(c))}
 	}
 	return tc
+}
+
+// junitEnding returns the test case for a run that fails as a whole, such as a merge that lacks a shard. A reader of JUnit sees no exit code, and
+// would otherwise show that all has passed.
+func junitEnding(s *Summary) junit.Testcase {
+	why := cmp.Or(s.Error, s.Stopped, s.Outcomes.Doubt(s.Policy), outcome.ExitMeanings[s.ExitCode])
+	result := &junit.Result{Message: clean(fmt.Sprintf("exit code %d: %s", s.ExitCode, why)), Type: "exit-code"}
+	return junit.Testcase{Name: "exit code", Classname: s.SuiteID, Time: seconds(0), Error: result}
 }
 
 // maxJUnitDiff keeps the file below the 30 MB that GitLab takes, even if every case fails in both modes.

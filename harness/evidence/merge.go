@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence/mark"
+	"github.com/slotdiff/slotdiff/harness/evidence/overview"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/fileutil"
@@ -34,8 +34,8 @@ type caseKey struct {
 	seed       uint64
 }
 
-// Merge combines runs against one server: shards of one selection, or runs of different cases. If several have a case, the newest result
-// counts, so a retried shard replaces its earlier attempt. A missing shard is reported in the summary and makes the exit code nonzero.
+// Merge combines runs against one server: shards of one selection, or runs of different cases. If several with the same settings have a case,
+// the newest result counts, so a retried shard replaces its earlier attempt. A missing shard is reported in the summary and makes the exit code nonzero.
 // Results of another pipeline or build never count. Only the renderers, the directory, the clock and the policy of opts
 // are used. What a shard's policy sets holds for all. extra may alter the summary before it is written.
 func Merge(found Found, opts Options, extra func(*Summary)) (dir string, s *Summary, err error) {
@@ -67,6 +67,7 @@ func merge(all []*shard, opts Options, extra func(*Summary)) (dir string, s *Sum
 	if err != nil {
 		return "", nil, fmt.Errorf("merge: %w", err)
 	}
+	addUpSightings(shards)
 	newest := shards[0]
 	opts.Command, opts.Seed = newest.Command, 0
 	opts.Target, opts.Recorded = newest.Target, strings.TrimPrefix(newest.Witness, "recorded ")
@@ -151,7 +152,7 @@ func (sh *shard) Origin() Origin {
 		reference = "recorded reference"
 	}
 	return Origin{
-		Dir: sh.dir, Shard: sh.Shard, Pipeline: sh.Pipeline, Error: sh.Error, Build: Build(sh.Target),
+		Dir: sh.dir, Shard: sh.Shard, Settings: sh.Settings, Pipeline: sh.Pipeline, Error: sh.Error, Build: Build(sh.Target),
 		Work: [][2]string{{"command", sh.Command}, {"target", short(sh.Target)}, {reference, sh.Witness}},
 
 		StartedUTC: sh.StartedUTC, TakenOver: sh.TakenOver, HasOpenFailures: register.Failures(sh.Open) != nil,
@@ -165,29 +166,34 @@ func short(id *oracle.Identity) string {
 	return id.Short()
 }
 
-// chooseResults selects the newest result of each case. A case that a newer run did not reach has none: a build that hangs must not pass on
-// the results of the previous build.
+// chooseResults selects the newest result of each case, for each of the settings with which it has run.
 func chooseResults(shards []*shard) {
-	chosen := map[caseKey]bool{}
-	unfinished := map[string]bool{}
 	for n, sh := range shards {
-		repeated := slices.ContainsFunc(shards[:n], func(newer *shard) bool { return newer.repeats(sh.Summary) })
+		newer := sh.alike(shards[:n])
 		for i := range sh.Cases {
-			key := keyOf(&sh.Cases[i])
-			switch {
-			case repeated: // a newer run has repeated the whole shard
-			case chosen[key]: // a newer run has a result
-			case unfinished[key.name]: // a newer run did not reach the case
-			case sh.isTriedAgain(key.name, shards[:n]):
-			default:
-				sh.taken[key], sh.counted = true, append(sh.counted, sh.Cases[i])
+			c := &sh.Cases[i]
+			if !slices.ContainsFunc(newer, func(o *shard) bool { return o.replaces(sh, c) }) && !sh.isTriedAgain(c.Case, newer) {
+				sh.taken[keyOf(c)] = true
+				sh.counted = append(sh.counted, *c)
 			}
 		}
-		maps.Copy(chosen, sh.taken)
-		for _, name := range sh.NotRun {
-			unfinished[name] = true
-		}
 	}
+}
+
+// alike returns the runs that have the settings of sh. Only such a run can replace or complete its work.
+func (sh *shard) alike(others []*shard) []*shard {
+	return slices.DeleteFunc(slices.Clone(others), func(o *shard) bool { return !sameSettings(sh.Settings, o.Settings) })
+}
+
+// replaces reports whether a run takes the place of the result c of an older run.
+func (sh *shard) replaces(older *shard, c *CaseEntry) bool {
+	switch {
+	case overview.IsOfFuzzer(c.Case) && (sh.Shard != older.Shard || sh.beginsElsewhere(older.Summary)):
+		return false // the result has the same name, but is of other episodes
+	case slices.Contains(sh.NotRun, c.Case):
+		return true // a build that hangs must not pass on the results of the previous build
+	}
+	return sh.taken[keyOf(c)] || sh.repeats(older.Summary)
 }
 
 func keyOf(c *CaseEntry) caseKey { return caseKey{c.Case, c.Mode, c.Seed} }

@@ -11,24 +11,21 @@ import (
 
 // sumUp fills in the run-level fields of a merged summary. withFailures are the runs whose open failures still count, even if none of their results does.
 func sumUp(s *Summary, shards, withFailures []*shard) {
-	finished := map[string]bool{}
-	for _, sh := range shards {
-		for _, c := range sh.counted {
-			finished[c.Case] = finished[c.Case] || !slices.Contains(sh.NotRun, c.Case) // it may lack one of its modes
-		}
-	}
 	s.DurationMS, s.Live, s.Pipeline = 0, true, shards[0].Pipeline
 	s.Builds = shards[0].Builds
+	s.Settings = JoinedSettings(shards)
 	var stopped, parts []string
 	stoppedSteps := 0
 	var causes []CauseEntry
 	ending := outcome.Ending{Earlier: []int{s.ExitCode}} // so far the code follows from the outcomes alone
 	for n, sh := range shards {
+		alike := sh.alike(shards)
+		newer := sh.alike(shards[:n])
 		s.StartedUTC = min(s.StartedUTC, sh.StartedUTC)
 		s.DurationMS = max(s.DurationMS, sh.DurationMS) // shards run in parallel
 		s.Pace = max(s.Pace, sh.Pace)
 		s.Live = s.Live && sh.Live
-		s.LeftOut = slices.Compact(slices.Sorted(slices.Values(append(s.LeftOut, sh.leftOut(shards[:n])...))))
+		s.LeftOut = slices.Compact(slices.Sorted(slices.Values(append(s.LeftOut, sh.leftOut(newer)...))))
 		s.Pairs = append(s.Pairs, sh.Pairs...)
 		causes = append(causes, sh.causes()...)
 		s.Unsteady = sh.add(s.Unsteady, sh.Summary.Unsteady)
@@ -41,12 +38,13 @@ func sumUp(s *Summary, shards, withFailures []*shard) {
 				return slices.Contains(s.Offer.Paragraphs, p)
 			})...)
 		}
+		finished := finishedCases(alike)
 		left := slices.DeleteFunc(slices.Clone(sh.NotRun), func(name string) bool { return finished[name] })
-		open := sh.stillOpen(shards[:n])
-		if rest := sh.caseSetOfRest(); slices.ContainsFunc(shards, func(o *shard) bool { return o.CaseSet == rest && len(o.Cases) > 0 && o != sh }) {
+		open := sh.stillOpen(newer)
+		if rest := sh.caseSetOfRest(); slices.ContainsFunc(alike, func(o *shard) bool { return o.CaseSet == rest && len(o.Cases) > 0 && o != sh }) {
 			left, open = nil, nil // a later run has taken them on, and may have withheld their names
 		}
-		isLeft := sh.Interrupted && (sh.lacksItsEnd(shards[:n]) || len(left)+len(open) > 0)
+		isLeft := sh.Interrupted && (sh.lacksItsEnd(newer) || len(left)+len(open) > 0)
 		if isLeft {
 			s.Interrupted, s.NotRun, s.Open = true, append(s.NotRun, left...), append(s.Open, open...)
 			stopped, stoppedSteps = append(stopped, sh.Stopped), stoppedSteps+sh.NotRunSteps
@@ -70,6 +68,19 @@ func sumUp(s *Summary, shards, withFailures []*shard) {
 	s.Stopped = strings.Join(slices.DeleteFunc(slices.Compact(stopped), func(why string) bool { return why == "" }), ", ")
 	s.Causes = Suspect(s.Cases).Rank(causes)
 	s.ExitCode = outcome.ExitCode(ending)
+}
+
+// finishedCases returns the names of the cases that have a result in every mode in one of some runs.
+func finishedCases(shards []*shard) map[string]bool {
+	finished := map[string]bool{}
+	for _, sh := range shards {
+		for _, c := range sh.counted {
+			if !slices.Contains(sh.NotRun, c.Case) {
+				finished[c.Case] = true
+			}
+		}
+	}
+	return finished
 }
 
 // addOwnReasons adds to the ending of a merge what has decided a shard's exit code apart from its outcomes, so that a shard that is merged alone

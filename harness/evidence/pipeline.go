@@ -36,6 +36,8 @@ func OfPipeline[T any](results []T, pipelineOf func(T) string) ([]T, error) {
 // Origin says where the result of a run or a campaign comes from, as far as a merge has to know.
 type Origin struct {
 	Dir, Shard, Pipeline string
+	// Settings is as in [Summary].
+	Settings string
 	// Error says why the shard has no result, or is empty.
 	Error string
 	// Build is [Build] of the target.
@@ -46,6 +48,24 @@ type Origin struct {
 	StartedUTC      string
 	TakenOver       []string
 	HasOpenFailures bool
+}
+
+// IsSameJob reports whether two results are attempts at one shard with the same settings, so that the newer may replace the older.
+func (o Origin) IsSameJob(other Origin) bool {
+	return o.Shard == other.Shard && sameSettings(o.Settings, other.Settings)
+}
+
+// sameSettings compares two values of [Summary].Settings. A result that names none goes with any.
+func sameSettings(a, b string) bool { return a == b || a == "" || b == "" }
+
+// JoinedSettings returns the settings of a merged result. If its parts have several, no single job can replace it.
+func JoinedSettings[S Shard](shards []S) string {
+	var all []string
+	for _, sh := range shards {
+		all = append(all, sh.Origin().Settings)
+	}
+	slices.Sort(all)
+	return strings.Join(slices.Compact(all), "+")
 }
 
 // Shard is a result that is merged with others.
@@ -67,15 +87,15 @@ func Current[S Shard](shards []S) (out []S, err error) {
 	if shards, err = OfPipeline(shards, func(sh S) string { return sh.Origin().Pipeline }); err != nil {
 		return nil, err
 	}
-	seen := map[string]bool{}
+	var newer []Origin
 	for _, sh := range shards {
 		o := sh.Origin()
 		if o.Error == "" {
 			out = append(out, sh)
-		} else if !seen[o.Shard] {
+		} else if !slices.ContainsFunc(newer, o.IsSameJob) {
 			err = errors.Join(err, fmt.Errorf("shard %s did not run (%s): %s", o.Shard, o.Dir, o.Error))
 		}
-		seen[o.Shard] = true
+		newer = append(newer, o)
 	}
 	return out, err
 }

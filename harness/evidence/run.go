@@ -115,7 +115,7 @@ func Create(opts Options) (_ *Run, err error) {
 	r.summary = Summary{
 		SchemaVersion: SchemaVersion, PacketID: contract.Packet, SuiteID: contract.SuiteE2E,
 		RunID: start.id, Command: opts.Command, Meaning: meaning(opts), StartedUTC: start.mark.StartedUTC, TakenOver: start.mark.TakenOver,
-		Live: opts.Oracle != nil, Witness: referenceName(opts),
+		Settings: start.mark.Settings, Live: opts.Oracle != nil, Witness: referenceName(opts),
 		Oracle: opts.Oracle, Target: opts.Target, Cases: []CaseEntry{}, Pipeline: Pipeline(), Policy: opts.Policy,
 	}
 	if r.log, err = r.create("log.jsonl"); err != nil {

@@ -169,7 +169,7 @@ func (s *Summary) WithoutShipped() *Summary {
 	out := &Summary{
 		SchemaVersion: s.SchemaVersion, PacketID: s.PacketID, SuiteID: s.SuiteID, RunID: s.RunID, Command: s.Command, Meaning: s.Meaning,
 		StartedUTC: s.StartedUTC, DurationMS: s.DurationMS, Interrupted: s.Interrupted, Stopped: s.Stopped, NotRun: s.NotRun, Unselected: s.Unselected,
-		Shard: s.Shard, Selection: s.Selection, CaseSet: s.CaseSet, Pipeline: s.Pipeline, Live: s.Live, Pace: s.Pace, Witness: s.Witness,
+		Shard: s.Shard, Settings: s.Settings, Selection: s.Selection, CaseSet: s.CaseSet, Pipeline: s.Pipeline, Live: s.Live, Pace: s.Pace, Witness: s.Witness,
 		Oracle: s.Oracle, Target: s.Target, Builds: s.Builds, Counts: s.Counts, ExitCode: s.ExitCode, Outcomes: s.Outcomes, Policy: s.Policy,
 		NotRunSteps: s.NotRunSteps, Profiles: scores(cases), IdleMasks: s.IdleMasks, Closest: s.Closest,
 		OtherServers: s.OtherServers, Untested: s.Untested, Offer: s.Offer, LeftOut: s.LeftOut, Pairs: s.Pairs,

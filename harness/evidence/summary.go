@@ -46,6 +46,8 @@ type Summary struct {
 	Unselected int `json:"unselected_cases,omitempty"`
 	// Shard is the run's share of the selected cases, such as "2/4". It is empty for an unsharded run.
 	Shard string `json:"shard,omitempty"`
+	// Settings is a digest of the flags that say what was tested, such as --target and --tls. A stored summary may lack it.
+	Settings string `json:"settings,omitempty"`
 	// Selection identifies the cases of which Shard is a share. A stored summary may lack it.
 	Selection string `json:"selection,omitempty"`
 	// CaseSet is a digest of the names of all its cases, finished or not. It is set only if some may be withheld.

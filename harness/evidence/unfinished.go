@@ -30,7 +30,10 @@ func CheckUnfinished[S Shard](unfinished []string, results []S) (err error) {
 			err = errors.Join(err, unreadable)
 			continue
 		}
-		left := Origin{Dir: dir, Shard: m.Shard, Pipeline: m.Pipeline, Build: m.Build, StartedUTC: m.StartedUTC, HasOpenFailures: len(m.Open) > 0}
+		left := Origin{
+			Dir: dir, Shard: m.Shard, Settings: m.Settings, Pipeline: m.Pipeline, Build: m.Build,
+			StartedUTC: m.StartedUTC, HasOpenFailures: len(m.Open) > 0,
+		}
 		isRepeated := slices.ContainsFunc(origins, left.isRepeatedBy)
 		switch {
 		case origins != nil && left.isOfAnotherPipeline(origins), left.isTakenOver(origins):
@@ -78,7 +81,7 @@ func (o Origin) isOfAnotherPipeline(results []Origin) bool {
 	return Pipeline() != "" && o.Pipeline != Pipeline() && !slices.ContainsFunc(results, func(r Origin) bool { return r.Pipeline == o.Pipeline })
 }
 
-func (o Origin) isRepeatedBy(r Origin) bool { return r.Shard == o.Shard && r.StartedUTC > o.StartedUTC }
+func (o Origin) isRepeatedBy(r Origin) bool { return r.IsSameJob(o) && r.StartedUTC > o.StartedUTC }
 
 func (o Origin) isTakenOver(results []Origin) bool {
 	return slices.ContainsFunc(results, func(r Origin) bool { return slices.Contains(r.TakenOver, Key(o.StartedUTC, o.Shard)) })

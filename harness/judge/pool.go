@@ -13,10 +13,6 @@ import (
 // A failure is judged by the reruns of its own input, including the reruns of earlier trials. Only if those decide nothing do other inputs with the
 // same signature count. So an old crash never excuses an input on which the target is clearly worse.
 
-// maxSightings is how often the target may show a failure that rarely reproduces, and still pass. Each occurrence gives the reference dozens of
-// reruns, so a race that both builds have would by then have shown on the reference too.
-const maxSightings = 2
-
 // plus adds the counts of earlier trials of the same input to s, but only once a rerun of this trial has shown the problem too.
 func (s symptom) plus(earlier register.Counts) symptom {
 	if s.hits+s.shared == 0 {
@@ -51,7 +47,7 @@ func (t *Table) bySignature(p Policy, tally Tally, more Request) (Tally, Request
 // mayPassAsSighting reports whether a failure that hardly ever reproduces may pass. It may not if the reference's reruns mostly ended too early to say
 // anything, or if only the target keeps hitting the failure.
 func (t *Table) mayPassAsSighting() bool {
-	return !t.obstructed() && (t.Sightings <= maxSightings || t.Elsewhere)
+	return !t.obstructed() && (t.Sightings <= outcome.MostSightings || t.Elsewhere)
 }
 
 // worseOverAllInputs reports whether the target fails significantly more often than the reference, over the reruns of all inputs with this

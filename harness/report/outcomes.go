@@ -180,6 +180,8 @@ func outcomesMarkdown(s *evidence.Summary) string {
 // isRuled reports whether the judge has ruled the finding inherited or fixed, in every case that shows it.
 func (f *finding) isRuled() bool {
 	ruling := f.first.Ruling
-	return ruling != "" && (f.fatal || f.class != verdict.Fail || ruling == outcome.FixedAnswer || ruling == outcome.InheritedUnsafe) &&
+	// In a case, the ruling may be about another step than this finding. A campaign has one ruling for each finding.
+	coversFinding := f.ofCampaign || f.fatal || f.class != verdict.Fail || ruling == outcome.FixedAnswer || ruling == outcome.InheritedUnsafe
+	return ruling != "" && coversFinding &&
 		!slices.ContainsFunc(f.hits, func(h evidence.Hit) bool { return h.In.Ruling == "" || h.In.Outcomes.Has(outcome.Different) })
 }

@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/scenario/contract"
+	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
 // WriteForCI writes the JUnit report that the user has asked for, and the job summary.
@@ -20,6 +23,18 @@ func (o Options) WriteForCI(sum *evidence.Summary) (err error) {
 		err = WriteJUnit(o.JUnit, sum)
 	}
 	return errors.Join(err, WriteJobSummary(sum))
+}
+
+// markUnfinished writes a failing JUnit report, which the result replaces. A run that is killed or cannot start would otherwise leave the report of an
+// earlier run, or none. A pipe or a device can take only one report, and so gets none here.
+func markUnfinished(file string) error {
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+		return nil
+	}
+	return WriteJUnit(file, &evidence.Summary{
+		SuiteID: contract.SuiteE2E, StartedUTC: evidence.Timestamp(time.Now()),
+		Error: "slotdiff has ended without a result; see the job's log", ExitCode: outcome.ExitCode(outcome.Ending{Incomplete: true}),
+	})
 }
 
 // WriteJUnit writes the JUnit report to a file.

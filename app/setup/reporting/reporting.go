@@ -41,6 +41,9 @@ func (o Options) Prepare() error {
 		if err := Writable("--junit", o.JUnit, false); err != nil {
 			return err
 		}
+		if err := markUnfinished(o.JUnit); err != nil {
+			return err
+		}
 	}
 	if o.Dir == "" {
 		return nil

@@ -1,7 +1,9 @@
 // Preloaded into Redis, this gives it a fault that also works in virtual time. It strikes when the server reads the text in $TRIGGER.
-// $FAULT is "assert", "loop", or "hang" for a wait without end. With $INSTEAD, the server reads that text instead.
+// $FAULT is "assert", "loop", "hang" for a wait without end, "exit" for exit code 1, or "sigfpe" for that signal without a report.
+// With $INSTEAD, the server reads that text instead.
 // With $ONLY_VIRTUAL, it never strikes in real time. With $ONCE, it strikes only if it can create the directory of that name.
 #include <dlfcn.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +21,12 @@ static void strike(void) {
     }
     while (strcmp(getenv("FAULT"), "hang") == 0)
         pause();
+    if (strcmp(getenv("FAULT"), "exit") == 0)
+        _exit(1);
+    if (strcmp(getenv("FAULT"), "sigfpe") == 0) {
+        signal(SIGFPE, SIG_DFL);
+        raise(SIGFPE);
+    }
     ((void (*)(const char *, const char *, int))dlsym(RTLD_DEFAULT, "_serverAssert"))("de != NULL", "pubsub.c", 1);
 }
 

@@ -34,6 +34,7 @@ type Mark struct {
 	Command       string `json:"command"`
 	StartedUTC    string `json:"started_utc"`
 	Shard         string `json:"shard,omitempty"`
+	Settings      string `json:"settings,omitempty"`
 	Pipeline      string `json:"pipeline,omitempty"`
 	// Build identifies the target's executable. It is empty until the target has been opened.
 	Build     string           `json:"target_build,omitempty"`
