@@ -32,6 +32,10 @@ type chain struct {
 	Reaction reaction
 	// ListsDirs names each directory to merge, and not the one that contains them.
 	ListsDirs bool
+	// OtherSettings adds a later job to the merge, which has other settings, and in which the servers have no fault.
+	OtherSettings bool
+	// Loops is how many busy loops compete with the chain for the processors.
+	Loops int
 }
 
 // reference is a kind of reference.
@@ -170,6 +174,13 @@ func draw(seed uint64) chain {
 	}
 	c.Reaction = oneOf(r, followsAdvice, followsAdvice, repeatsJob, goesOn)
 	c.ListsDirs = r.IntN(2) == 0
+	if c.Fault.Effect == faulty.Crashing {
+		c.Fault.End = oneOf(r, faulty.Ends...)
+	}
+	c.OtherSettings = !c.Bugs && r.IntN(4) == 0
+	if r.IntN(10) == 0 {
+		c.Loops = 8
+	}
 	return c
 }
 

@@ -3,13 +3,16 @@
 package chaintest
 
 import (
+	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -78,6 +81,7 @@ func play(t *testing.T, c chain, p programs) *user {
 	for name, word := range map[string]string{"a": "calm", "b": marker, "c": marker, "d": marker} {
 		setuptest.Write(t, u.path("cases", name+".case"), strings.ReplaceAll(caseText, "WORD", word))
 	}
+	defer u.addLoad()()
 	u.install(faulty.Fault{})
 	if c.Engine.needsTime || c.Stop.By == byTime {
 		u.pace = u.run([]string{"run", "cases/a.case", "--target", u.target.Spec(u.mock), "--oracle", "recorded", "--out", "pace"}, stop{}).took
@@ -90,6 +94,11 @@ func play(t *testing.T, c chain, p programs) *user {
 	}
 	u.install(c.Fault)
 	u.job(1, true)
+	if c.OtherSettings {
+		u.install(faulty.Fault{})
+		u.servers = append(u.servers, "--without", "functions")
+		u.job(1, false)
+	}
 	if !c.Bugs {
 		u.merge()
 		return u
@@ -101,6 +110,21 @@ func play(t *testing.T, c chain, p programs) *user {
 		u.run(u.arguments(2+night, 0), stop{})
 	}
 	return u
+}
+
+// addLoad starts the chain's busy loops, which spin until stop is called.
+func (u *user) addLoad() (stop func()) {
+	ctx, cancel := context.WithCancel(u.t.Context())
+	var loops sync.WaitGroup
+	for range u.Loops {
+		loop := exec.CommandContext(ctx, "sh", "-c", `while kill -0 "$PPID"; do :; done`)
+		check(u.t, loop.Start())
+		loops.Go(func() { _ = loop.Wait() }) // it ends by being killed
+	}
+	return func() {
+		cancel()
+		loops.Wait()
+	}
 }
 
 func (u *user) path(names ...string) string { return filepath.Join(u.dir, filepath.Join(names...)) }

@@ -61,8 +61,8 @@ func (u *user) outline() string {
 		cpu += s.cpu
 	}
 	name := strings.Join(strings.Fields(u.Engine.Command)[:2], " ")
-	return fmt.Sprintf("%s; reference: %s; --bugs: %t; witness: %d %s; processor: %.1fs; %s",
-		name, u.Reference, u.Bugs, len(u.sightings), u.Fault.Effect, cpu.Seconds(), strings.Join(ends, ", "))
+	return fmt.Sprintf("%s; reference: %s; --bugs: %t; witness: %d %s %s; processor: %.1fs; %s",
+		name, u.Reference, u.Bugs, len(u.sightings), u.Fault.Effect, u.Fault.End, cpu.Seconds(), strings.Join(ends, ", "))
 }
 
 func (s *step) end() string {

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -22,15 +23,23 @@ type Effect string
 
 // These are the effects.
 const (
-	Crashing      Effect = "crash"         // the process panics
+	Crashing      Effect = "crash"         // the process ends, as [Fault].End says
 	Hanging       Effect = "hang"          // the process passes nothing on any more, on the bus either
 	Garbling      Effect = "garble"        // the next reply on that connection is not RESP
 	Contradicting Effect = "contradiction" // from then on, the process is a master in CLUSTER NODES and a replica in ROLE
 )
 
+// End is a way in which a process ends without being asked to. The zero value is a panic.
+type End string
+
+// Ends lists every way. All but the panic are commands of a shell that takes the place of the process, so the log says nothing.
+var Ends = []End{"", "exit 0", "exit 1", "kill -SEGV $$", "kill -FPE $$", "kill -ILL $$", "kill -ABRT $$", "kill -PIPE $$", "kill -TERM $$", "kill -KILL $$"}
+
 // Fault says how and when a server of the kind [Witnessed] fails. The zero value never does.
 type Fault struct {
 	Effect Effect
+	// End is the way in which the effect [Crashing] ends the process.
+	End End
 	// Trigger is a text in the requests or packets that count. If it is empty, every request does. Whatever arrives in one read is one request.
 	Trigger string
 	// First is the number of the first of them that fails, counted from 1 over all starts of the server.
@@ -111,6 +120,9 @@ func (p *proxy) fail() {
 	case Crashing:
 		p.frozen.Lock()
 		p.testify()
+		if p.Fault.End != "" {
+			check(syscall.Exec("/bin/sh", []string{"sh", "-c", string(p.Fault.End)}, nil))
+		}
 		panic(Panic)
 	case Hanging:
 		p.frozen.Lock()
