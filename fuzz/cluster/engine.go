@@ -177,8 +177,9 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		sides = append(sides, e.oracle)
 	}
 	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
-	reruns := 0
-	for ; err == nil && provesNothing(target) && reruns < starvedReruns; reruns++ {
+	var discounted []string
+	for err == nil && provesNothing(target) && len(discounted) < starvedReruns {
+		discounted = append(discounted, remarkOnHoldUp(target))
 		target, reference, err = e.runOn(ctx, s, live.Options{}, sides...)
 	}
 	if err == nil && provesNothing(target) && e.overloads(ctx, s) {
@@ -199,7 +200,8 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		_, stats.Facts = check.Compare(target, reference)
 	}
 	stats.Facts.Merge(triage.Unchecked(len(e.waivers.Keys())))
-	stats.Facts.Add(outcome.Busy, reruns)
+	stats.Facts.Add(outcome.Busy, len(discounted))
+	stats.Remarks = append(stats.Remarks, discounted...)
 	if target.Starved {
 		stats.Abandoned = 1
 	}
@@ -231,6 +233,15 @@ const starvedReruns = 2
 
 // provesNothing reports whether all that has gone wrong in a run may be the machine's doing.
 func provesNothing(run *record.Run) bool { return run.Starved && len(run.Violations) == 0 }
+
+// remarkOnHoldUp names what has gone wrong in a run that proves nothing, so that a reader can see what was set aside.
+func remarkOnHoldUp(run *record.Run) string {
+	const remark = "a schedule ran again because the machine had held up a node"
+	if run.Awaited == nil {
+		return remark
+	}
+	return remark + ", after the target had failed " + run.Awaited.Name()
+}
 
 // needsReference reports whether an episode runs on the reference too. Otherwise that runs only in triage, if a check fails. In virtual time the
 // older of two builds always runs, so that it gets as many chances to show a rare bug.

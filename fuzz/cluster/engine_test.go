@@ -299,6 +299,9 @@ func TestWhoOverloadsTheMachine(t *testing.T) {
 		if err != nil || (len(found) == 1) != c.blamed || stats.Abandoned != c.givenUp || stats.Facts[outcome.Busy] == 0 {
 			t.Errorf("%+v: %d candidates, %d given up, %v", c, len(found), stats.Abandoned, err)
 		}
+		if remarks := strings.Join(stats.Remarks, "\n"); !strings.Contains(remarks, "slots are not served") {
+			t.Errorf("%+v: the remarks do not name the check that was set aside: %q", c, remarks)
+		}
 		for _, candidate := range found {
 			if g, err := triage.New(triage.Options{}).Add(t.Context(), candidate); err != nil || g.Outcome() != outcome.Unconfirmed {
 				t.Errorf("%+v: %+v, %v", c, g, err)

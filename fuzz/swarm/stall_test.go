@@ -48,13 +48,14 @@ func TestWhoseStallCounts(t *testing.T) {
 		exit              int
 		counted           outcome.Outcome
 	}{
-		"only the target's":           {sound, onZADD, true, 2, outcome.VirtualOnly},
-		"beside one of both builds":   {onZADD, either(onZADD, failsOn(stalls, "HSET")), true, 2, outcome.VirtualOnly},
-		"one of both builds":          {onZADD, onZADD, true, 0, outcome.Inherited},
-		"only the reference's":        {onZADD, sound, true, 0, outcome.Equal},
-		"one that does not repeat":    {sound, oneIn(1000, onZADD), true, 0, outcome.Sighted},
-		"one without the other build": {sound, onZADD, false, 0, outcome.Undecided},
-		"that, if it does not repeat": {sound, oneIn(1000, onZADD), false, 2, outcome.Unconfirmed},
+		"only the target's":              {sound, onZADD, true, 2, outcome.VirtualOnly},
+		"beside one of both builds":      {onZADD, either(onZADD, failsOn(stalls, "HSET")), true, 2, outcome.VirtualOnly},
+		"one of both builds":             {onZADD, onZADD, true, 0, outcome.Inherited},
+		"only the reference's":           {onZADD, sound, true, 0, outcome.Equal},
+		"one that does not repeat":       {sound, oneIn(1000, onZADD), true, 0, outcome.Sighted},
+		"one of a trusted reference too": {onZADD, onZADD, false, 0, outcome.Undecided},
+		"none of a trusted reference":    {sound, onZADD, false, 2, outcome.VirtualOnly},
+		"that, if it does not repeat":    {sound, oneIn(1000, onZADD), false, 2, outcome.Unconfirmed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -109,7 +109,7 @@ func (c *Case) tryFailure(ctx context.Context, o observation, f incident, accuse
 	if f.timing {
 		q.Class = c.answerClass()
 	}
-	if f.byReference && c.Pair == nil { // the target may have caused it, but then it comes again
+	if f.byReference && c.Pair == nil { // it is confirmed as the target's doing only if it comes again
 		q.MustReturn = true
 	}
 	if accused == verdict.Oracle {
@@ -140,7 +140,7 @@ func (c *Case) ruleOnTarget(ctx context.Context, o observation, f incident) (out
 	case t.Ruling == Inherited && f.Failure == failure.SetUp:
 		return outcome.Retried, t
 	case f.byReference && c.Pair == nil && t.vanished():
-		return outcome.Retried, t
+		return f.vanishedInMix(), t
 	case t.Ruling == Inherited && c.reruns.results[0].Sides[verdict.Oracle] == nil:
 		return outcome.InheritedUnsafe, t
 	case t.Ruling == Inherited:
@@ -149,6 +149,15 @@ func (c *Case) ruleOnTarget(ctx context.Context, o observation, f incident) (out
 		o.step.Outcome = outcome.Unasked
 	}
 	return c.outcomeOf(o, t), t
+}
+
+// vanishedInMix returns the outcome of a failure that the reference's node has had once in the target's mixed cluster, and never in a cluster of its
+// own. A busy machine explains a node that was late. Anything else may be the effect of what the target has sent.
+func (f incident) vanishedInMix() outcome.Outcome {
+	if f.timing {
+		return outcome.Retried
+	}
+	return outcome.Unconfirmed
 }
 
 // ruleOnReference rules on a failure of the reference. That failure ends the run for both sides, so the target then runs the case alone. Any failure

@@ -41,8 +41,8 @@ func TestRareCrashAtAStartIsInherited(t *testing.T) {
 	}
 }
 
-// A target that makes the reference's node fail only once therefore passes, as unclear.
-func TestReferenceNodeInAMixedClusterMustFailAgain(t *testing.T) {
+// The reference never crashes in a cluster of its own, so one crash of its node among the target's is unclear, and a second one is the target's doing.
+func TestCrashOfTheReferencesNodeInAMixedCluster(t *testing.T) {
 	crash := func(node string) *verdict.Result {
 		fault := &verdict.Fault{Kind: verdict.FaultCrash, Node: node, Detail: "signal: aborted"}
 		return &verdict.Result{
@@ -61,7 +61,7 @@ func TestReferenceNodeInAMixedClusterMustFailAgain(t *testing.T) {
 		// returnsIn is the retry in which the node crashes again, or 0.
 		returnsIn, exit, flakyExit int
 	}{
-		{"a", 0, outcome.ExitOK, outcome.ExitInconclusive},
+		{"a", 0, outcome.ExitInconclusive, outcome.ExitDifferent},
 		{"a", 3, outcome.ExitDifferent, outcome.ExitDifferent},
 		{"b", 0, outcome.ExitDifferent, outcome.ExitDifferent},
 	} {

@@ -19,7 +19,8 @@ const (
 	// TakeTurns is the duty to run in virtual time, as the reference does. Virtual time needs slotdiff's preloaded library, so that library may be to
 	// blame for a failure.
 	TakeTurns Duty = "take-turns"
-	// TakeTurnsAlone is TakeTurns without another build to compare with. Nothing then tells a bug of the target from a bug of the library.
+	// TakeTurnsAlone is TakeTurns without another build to compare with. The library may be to blame, which excuses the target unless a trusted
+	// reference has got through the same input.
 	TakeTurnsAlone Duty = "take-turns-alone"
 	// BearBreakpoints marks a failure that shows only with the breakpoints that slotdiff has put on the target. No server is blamed for it.
 	BearBreakpoints Duty = "bear-breakpoints"
@@ -39,6 +40,8 @@ func DutyOfStall(reference refkind.Kind) Duty {
 // target. The caller then counts the failure as different if it is confirmed, and as unconfirmed otherwise.
 func (t Trial) Outcome() outcome.Outcome {
 	switch o := t.Table.Observation; {
+	case o.Duty == TakeTurnsAlone && t.Ruling == Confirmed && t.Controls > 0:
+		return outcome.VirtualOnly
 	case o.Duty == TakeTurnsAlone && (t.Ruling == Confirmed || t.Ruling == Inherited):
 		return outcome.Undecided
 	case t.Ruling == Inherited:

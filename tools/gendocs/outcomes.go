@@ -33,5 +33,14 @@ func outcomes(b *bytes.Buffer) error {
 			}
 		}
 	}
+	fmt.Fprint(b, "\n## Why an outcome may pass\n\nWith a live reference, an excuse that only the target needs is not enough. "+
+		"Each outcome that can exit with 0 has one of these grounds.\n\n| ground | outcomes |\n|---|---|\n")
+	for _, g := range outcome.Grounds() {
+		var names []string
+		for _, o := range g.Outcomes {
+			names = append(names, "`"+string(o)+"`")
+		}
+		fmt.Fprintf(b, "| %s | %s |\n", g.Reason, strings.Join(names, ", "))
+	}
 	return nil
 }

@@ -84,9 +84,11 @@ var table = []Row{
 	{of(Schedule), otherBuild, virtualTime, failureOrHang, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, RatesInDoubt: true}},
 	{of(Schedule), otherBuild, virtualTime, of(Difference), Plan{Reruns: Both, Test: Rates, Reseeds: true}},
 
-	// A stall may be caused by slotdiff's own preloaded library for virtual time, and each stall takes seconds. Only another build can show that
-	// the target is to blame.
-	{of(Stalled), notBuild, anyClock, anyClass, Plan{Reruns: Target, Test: OneHit, RealTimeFirst: true}},
+	// A stall may be caused by slotdiff's own preloaded library for virtual time, and each stall takes seconds. That excuses the target unless
+	// the reference gets through the same input.
+	{of(Stalled), notLive, anyClock, anyClass, Plan{Reruns: Target, Test: OneHit, RealTimeFirst: true}},
+	{of(Stalled), trusted, realTime, anyClass, Plan{Reruns: Target, Test: OneHit, RealTimeFirst: true}},
+	{of(Stalled), trusted, virtualTime, anyClass, Plan{Reruns: Target, Test: OneHit, Controls: true, RealTimeFirst: true}},
 	{of(Stalled), otherBuild, virtualTime, anyClass, Plan{Reruns: Target, Test: Rounds, Controls: true, Thorough: true, RealTimeFirst: true, RatesInDoubt: true}},
 	{of(Stalled), otherBuild, realTime, anyClass, Plan{Reruns: Both, Test: Rates, Sights: true}},
 

@@ -199,7 +199,7 @@ var rules = []Rule{
 	{
 		Outcome: VirtualOnly, Word: WordUnclear, Kind: KindNotCompared, Exit: ExitInconclusive,
 		Reason:  "the target fails in virtual time only",
-		Meaning: "The target stalls in virtual time or cannot run in it, and neither the other build nor a run in real time fails. slotdiff's library may be the cause.",
+		Meaning: "The target stalls in virtual time or cannot run in it, and neither the reference nor a run in real time fails. slotdiff's library may be the cause.",
 	},
 	{
 		Outcome: ReferenceFails, Word: WordUnclear, Kind: KindNotCompared, Exit: ExitInconclusive,
@@ -340,12 +340,12 @@ var rules = []Rule{
 	{
 		Outcome: Undecided, Word: WordNotCompared, Kind: KindNotCompared,
 		Reason:  "a check came to no result",
-		Meaning: "A checker ran out of time, a waiting failure could not be run again, or the target stalls in virtual time only and there is no other build to ask.",
+		Meaning: "A checker ran out of time, a waiting failure could not be run again, or the target stalls in virtual time only and no reference has got through.",
 	},
 	{
 		Outcome: NotPromised, Word: WordNotCompared, Kind: KindNotCompared,
 		Reason:  "the server does not promise it after these steps",
-		Meaning: "A step of fuzz swarm, such as FLUSHALL or CLUSTER RESET, has released the server from this check.",
+		Meaning: "A step of fuzz swarm, such as FLUSHALL or CLUSTER RESET, has released the server from this check. Or short reads and writes change this answer on the reference too.",
 	},
 	{
 		Outcome: Held, Word: WordNotCompared, Kind: KindNotCompared,

@@ -1,0 +1,21 @@
+package outcome
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+)
+
+func TestWhatPassesHasOneGround(t *testing.T) {
+	for _, r := range All() {
+		want := 0
+		if r.Outcome != Equal && PolicyFor(refkind.OtherBuild).Exit(r.Outcome) == ExitOK {
+			want = 1
+		}
+		others := func(g Ground) bool { return !slices.Contains(g.Outcomes, r.Outcome) }
+		if got := len(slices.DeleteFunc(Grounds(), others)); got != want {
+			t.Errorf("%s has %d grounds, want %d", r.Outcome, got, want)
+		}
+	}
+}
