@@ -31,7 +31,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
-// shutdownLimit is how long a command may take to end after a signal.
+// shutdownLimit is how much of its own time a command may take to end after a signal. A busy machine must not cost it its results.
 const shutdownLimit = 4500 * time.Millisecond
 
 var errTooLate = errors.New("interrupted, and did not finish in time; the results are incomplete")
@@ -57,7 +57,7 @@ func main() {
 	ctx = ownbug.Watch(ctx)
 	context.AfterFunc(ctx, func() {
 		time.AfterFunc(time.Second/2, stop) // timeout(1) sends one signal twice: to the process, and to its group
-		time.AfterFunc(shutdownLimit, func() {
+		clock.Self().In(shutdownLimit).AfterFunc(func() {
 			// Printing the error may block, so a second timer forces the exit. It starts only here, because the outer timer fires late on a busy
 			// machine.
 			time.AfterFunc(time.Second/2, func() { os.Exit(exit.Code(errTooLate)) })
