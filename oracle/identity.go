@@ -34,6 +34,8 @@ type Identity struct {
 	Source    string   `json:"source,omitempty"` // "debian redis-server 5:8.6.3-1", "PATH", "image redis:8.6", an address
 	Digest    string   `json:"digest,omitempty"` // "sha256:..." of the image or the executable
 	Argv      []string `json:"argv,omitempty"`   // the command line of a node, with {conf} for the configuration file
+	// Unconfined says why the kernel does not confine a server that gets an input from a file, or not fully. It is empty for any other server.
+	Unconfined string `json:"unconfined,omitempty"`
 	// FindsLeaks is set for a sanitizer build whose servers Stop ends cleanly, so that their logs then have their leaks.
 	FindsLeaks bool `json:"-"`
 }
@@ -49,6 +51,14 @@ func (id Identity) String() string {
 
 // Short returns the product and version, "redis 8.6.3", as in a case's "recorded:" header.
 func (id Identity) Short() string { return strings.TrimSpace(id.Product + " " + id.Version) }
+
+// UnconfinedNote returns the sentence that says why the server is not confined, or "" if [Identity.Unconfined] is empty.
+func (id Identity) UnconfinedNote() string {
+	if id.Unconfined == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s is not confined, although it gets an input from a file: %s", id.Short(), id.Unconfined)
+}
 
 // ParseShort reads what Short writes.
 func ParseShort(s string) Identity {

@@ -113,20 +113,8 @@ func (a *allocator) acquire() (*Port, error) {
 func (a *allocator) tryAcquire() (*Port, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.lock == nil {
-		// Ports belong to the machine, so the lock file must not depend on TMPDIR.
-		dir, err := userDir("/tmp")
-		if err != nil {
-			dir, err = UserTempDir()
-		}
-		if err != nil {
-			return nil, fmt.Errorf("ports: %w", err)
-		}
-		a.lock, err = os.OpenFile(filepath.Join(dir, "ports"), os.O_RDWR|os.O_CREATE, 0o600)
-		if err != nil {
-			return nil, fmt.Errorf("ports: %w", err)
-		}
-		a.next = rand.IntN(len(a.taken))
+	if err := a.openLock(); err != nil {
+		return nil, fmt.Errorf("ports: %w", err)
 	}
 	a.endQuarantine(quarantine, len(a.freed))
 	p, err := a.scan()
@@ -134,6 +122,24 @@ func (a *allocator) tryAcquire() (*Port, error) {
 		p, err = a.scan()
 	}
 	return p, err
+}
+
+// openLock opens the lock file, unless it is open. The caller holds a.mu.
+func (a *allocator) openLock() error {
+	if a.lock != nil {
+		return nil
+	}
+	// Ports belong to the machine, so the lock file must not depend on TMPDIR.
+	dir, err := userDir("/tmp")
+	if err != nil {
+		dir, err = UserTempDir()
+	}
+	if err != nil {
+		return err
+	}
+	a.next = rand.IntN(len(a.taken))
+	a.lock, err = os.OpenFile(filepath.Join(dir, "ports"), os.O_RDWR|os.O_CREATE, 0o600)
+	return err
 }
 
 // endQuarantine frees up to most pairs that were released at least rest ago, oldest first. It returns how many it freed.
@@ -220,6 +226,12 @@ func (a *allocator) scan() (*Port, error) {
 // setLock locks or unlocks one byte of the lock file, without waiting.
 func (a *allocator) setLock(off int, kind int16) error {
 	return syscall.FcntlFlock(a.lock.Fd(), setLockCommand, &syscall.Flock_t{Type: kind, Start: int64(off), Len: 1})
+}
+
+// isLockedByOther reports whether another process has locked a byte of the lock file.
+func (a *allocator) isLockedByOther(off int) bool {
+	lock := syscall.Flock_t{Type: syscall.F_WRLCK, Start: int64(off), Len: 1}
+	return syscall.FcntlFlock(a.lock.Fd(), syscall.F_GETLK, &lock) == nil && lock.Type != syscall.F_UNLCK
 }
 
 func (a *allocator) unlock(off int) {

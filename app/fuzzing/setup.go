@@ -25,6 +25,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
+	"github.com/slotdiff/slotdiff/oracle/confine"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -92,7 +93,7 @@ func (s *setup) complete(ctx context.Context, opts *campaign.Options) {
 	t.Broken = env.Server.BrokenAlone(&env.Reference)
 	t.Baseline, t.Quirks, t.Bugs = env.Baseline, env.Quirks, env.Bugs
 	t.ReferenceKind, t.Unrecorded = env.ReferenceKind, env.Unrecorded
-	t.AllowNet, t.Flags = loopback.In(ctx).Nets(), append(t.Flags, transport.Flags(ctx)...)
+	t.AllowNet, t.Flags = loopback.In(ctx).Nets(), slices.Concat(t.Flags, transport.Flags(ctx), confine.Flags(ctx))
 	if env.ReferenceKind == refkind.OtherBuild {
 		t.Flags = append(t.Flags, "--new")
 	}

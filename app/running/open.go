@@ -28,6 +28,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/internal/transport"
+	"github.com/slotdiff/slotdiff/oracle/confine"
 )
 
 // opened is what [open] returns: a run whose servers are ready, and whose cases are all known.
@@ -61,6 +62,9 @@ func open(ctx context.Context, o Options, s Selection) (_ context.Context, _ *op
 	r := &opened{Options: o, Selection: s, historyFile: historyFile(ctx, o)}
 	if !r.needsReference() {
 		r.Servers.Oracle = gate.Recorded // so that Redis is neither fetched nor started
+	}
+	if len(r.Tests.list) > 0 {
+		ctx = confine.FromFile(ctx)
 	}
 	if ctx, err = servers.Isolate(ctx, r.Cases, r.Output.Stderr, r.Servers.Oracle, r.Servers.Target); err != nil {
 		return nil, nil, err
@@ -235,7 +239,7 @@ func (r *opened) evidenceOptions(ctx context.Context) evidence.Options {
 	target := gate.WithDigest(r.suite.Target.Identity())
 	o := evidence.Options{
 		Dir: r.Output.Dir, Start: r.start, Command: r.Command, Args: r.Args, Seal: r.Seal, Seed: r.Seed, BuiltIn: !fileutil.InCheckout(), Recorded: r.suite.Recorded(),
-		Target: &target, TargetFlags: append(r.Rules.FeatureWords(), transport.Flags(ctx)...),
+		Target: &target, TargetFlags: slices.Concat(r.Rules.FeatureWords(), transport.Flags(ctx), confine.Flags(ctx)),
 		AllowNet: loopback.In(ctx).Nets(), Baseline: r.Rules.Baselines, Policy: r.Rules.Policy(),
 		Render: report.HTML, Markdown: report.Markdown, Table: report.Compatibility,
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/confine"
 )
 
 const campaignHelp = `
@@ -74,7 +75,7 @@ func campaignFlags(cmd *cobra.Command, o *fuzzing.Options, use campaignUse) {
 	if fl.Lookup("target") != nil {
 		tlsFlag(cmd)
 	}
-	allowNet(completeFlags(cmd))
+	reachFlags(completeFlags(cmd))
 }
 
 func campaignServerFlags(fl *pflag.FlagSet, o *fuzzing.Options, use campaignUse) {
@@ -120,7 +121,7 @@ func replayOfBug(cmd *cobra.Command, o fuzzing.Options, file string) string {
 	if s != nil && s.Fuzzer == "schedule" {
 		return evidence.CommandLine(words...)
 	}
-	words = slices.Concat(words, o.Rules.FeatureWords(), transport.Flags(cmd.Context()))
+	words = slices.Concat(words, o.Rules.FeatureWords(), transport.Flags(cmd.Context()), confine.Flags(cmd.Context()))
 	if o.Servers.NamesReference() && (s == nil || !s.NeedsOnlyTarget()) {
 		words = append(words, "--oracle", o.Servers.Oracle)
 	}

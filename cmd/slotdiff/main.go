@@ -179,7 +179,7 @@ func root() *cobra.Command {
 	cmd.SetFlagErrorFunc(flagError)
 	cmd.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	cmd.Flags().Bool("version", false, "print the version") // cobra would take -v for it
-	starts := func(c *cobra.Command) *cobra.Command { return allowNet(completeFlags(c)) }
+	starts := func(c *cobra.Command) *cobra.Command { return reachFlags(completeFlags(c)) }
 	overTLS := func(c *cobra.Command) *cobra.Command { return tlsFlag(starts(c)) }
 	addGroup(cmd, mainGroup,
 		overTLS(runCommand()), fuzzCommand(), overTLS(replayCommand()), reduceCommand(), overTLS(doctorCommand()), mergeCommand())

@@ -79,7 +79,7 @@ needs no reference.`,
 	newFlag(f, &opt.Rules)
 	clockFlag(f, &opt.Rules)
 	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case, which must not exist)")
-	return tlsFlag(allowNet(completeFlags(cmd)))
+	return tlsFlag(reachFlags(completeFlags(cmd)))
 }
 
 func reduceCase(ctx context.Context, o running.Options, c *scenario.Case, budget time.Duration, output string) (err error) {

@@ -20,12 +20,14 @@ import (
 	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/harness/observe/feature"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/clock"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/oracle/confine"
 )
 
 // Options say what is tested, and against what.
@@ -37,6 +39,9 @@ type Options struct {
 	Oracle string
 	// Cases are patterns ("redirect/*", a contract row such as "B03") or .case files. The default is all cases.
 	Cases []string
+	// Unconfined is --unconfined. Otherwise, if Cases has a file, the servers write only in their own folders and in the paths that the
+	// environment variable SLOTDIFF_ALLOW_WRITE lists, and dial only the run's ports.
+	Unconfined bool
 	// Baseline lists accepted differences. It is a file that `slotdiff run --baseline FILE --update-baseline` wrote, or a built-in list
 	// such as "valkey-9.1". It may be empty.
 	Baseline string
@@ -71,7 +76,8 @@ func Run(t *testing.T, o Options) {
 		t.Fatalf("conformance: Options.Profiles: %v", err)
 	}
 	s := &session{results: map[string]chan *verdict.Result{}}
-	if s.suite, err = open(t, o); err != nil {
+	ctx := confined(t.Context(), o, list)
+	if s.suite, err = open(ctx, t, o); err != nil {
 		t.Fatalf("conformance: %s", safetext.Lines(err.Error()))
 	}
 	var selected []*scenario.Case
@@ -87,7 +93,7 @@ func Run(t *testing.T, o Options) {
 			s.judge(t, c, results)
 		})
 	}
-	s.run(t, selected, max(o.Seed, 1))
+	s.run(ctx, t, selected, max(o.Seed, 1))
 }
 
 // session is one call of Run.
@@ -100,7 +106,7 @@ type session struct {
 }
 
 // open reads the baselines and opens both sides, until the end of t.
-func open(t *testing.T, o Options) (*gate.Suite, error) {
+func open(ctx context.Context, t *testing.T, o Options) (*gate.Suite, error) {
 	t.Cleanup(clock.WatchStandstills())
 	if o.Target == "" {
 		return nil, errors.New("Options.Target is empty: name the server under test, such as cmd:./my-server")
@@ -109,7 +115,7 @@ func open(t *testing.T, o Options) (*gate.Suite, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := g.Open(t.Context(), gate.Servers{
+	s, err := g.Open(ctx, gate.Servers{
 		Oracle: cmp.Or(o.Oracle, gate.Recorded), Target: o.Target, Progress: func(line string) { t.Log(line) },
 	})
 	if e, ok := errors.AsType[*gate.FlagError](err); ok {
@@ -127,6 +133,15 @@ func open(t *testing.T, o Options) (*gate.Suite, error) {
 		t.Log(line)
 	}
 	return s, nil
+}
+
+// confined returns the context that confines the servers of some cases.
+func confined(ctx context.Context, o Options, list []*scenario.Case) context.Context {
+	ctx, _ = runner.Confine(ctx, list)
+	if o.Unconfined {
+		return confine.Off(ctx)
+	}
+	return ctx
 }
 
 // rules translates the options for package gate.
@@ -156,8 +171,8 @@ func rules(o Options) (*gate.Gate, error) {
 }
 
 // run runs cases in the background, until the subtests that wait for the results have ended.
-func (s *session) run(t *testing.T, list []*scenario.Case, seed uint64) {
-	ctx, cancel := resources.Watch(context.WithoutCancel(t.Context()))
+func (s *session) run(ctx context.Context, t *testing.T, list []*scenario.Case, seed uint64) {
+	ctx, cancel := resources.Watch(context.WithoutCancel(ctx))
 	over := make(chan struct{})
 	t.Cleanup(func() {
 		cancel()

@@ -26,13 +26,28 @@ type untestedPart struct {
 	Urgent bool
 }
 
-func untested(s *evidence.Summary) (parts []untestedPart) {
-	u := s.Untested
-	if u == nil {
+// unconfinedParts names the servers that the kernel did not confine. The part is minor, because the terminal has had it before they got any input.
+func unconfinedParts(s *evidence.Summary) []untestedPart {
+	var notes []string
+	for _, id := range []*oracle.Identity{s.Oracle, s.Target} {
+		if id != nil && id.Unconfined != "" {
+			notes = append(notes, id.UnconfinedNote())
+		}
+	}
+	if notes == nil {
 		return nil
 	}
+	return []untestedPart{{Text: "Servers that were not confined:", Items: slices.Compact(notes), Minor: true}}
+}
+
+func untested(s *evidence.Summary) []untestedPart {
+	parts := unconfinedParts(s)
+	u := s.Untested
+	if u == nil {
+		return parts
+	}
 	if u.Coverage != nil {
-		parts = coverageParts(s)
+		parts = append(coverageParts(s), parts...)
 	}
 	// The bundled node has no commands of its own, and every server has many unused redis.conf directives. So those lists are minor.
 	bundled := s.Target != nil && s.Target.How == oracle.Bundled

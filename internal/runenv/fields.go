@@ -39,3 +39,15 @@ type TLS struct {
 	// Stalls is set for a peer that begins a handshake and never ends it.
 	Stalls bool
 }
+
+// Confinement says whether and how the kernel confines the servers. The zero value confines none.
+type Confinement struct {
+	// FromFile is set if the servers get an input from a file, which may be somebody else's (confine.FromFile).
+	FromFile bool
+	// Off is set if the user wants no server confined (confine.Off).
+	Off bool
+	// Writable are the further paths in which the user lets the servers write (confine.Allow).
+	Writable []string
+	// Vacant are the further ports that the servers may dial while no other program listens on them (confine.AllowVacant).
+	Vacant []uint16
+}

@@ -36,6 +36,8 @@ type Env struct {
 	AllowedNets []netip.Prefix
 	// Isolated is set in a network namespace that has only loopback, where servers may be given any address (loopback.Isolated).
 	Isolated bool
+	// Confinement says whether and how the kernel confines the servers.
+	Confinement Confinement
 
 	// BreakpointTable is the file in which the servers of one episode mark their hits. If it is empty, they use the common table (breakpoints.Set.Watch).
 	BreakpointTable string

@@ -110,6 +110,14 @@ func (s *Set) Env(ctx context.Context, usual []string) []string {
 	return append(usual, extend(usual, "LD_PRELOAD", s.library()), extend(usual, "ASAN_OPTIONS", "verify_asan_link_order=0"), "SLOTDIFF_PROBES="+table)
 }
 
+// Dir returns the folder in which the servers mark their hits. It is empty if s is nil.
+func (s *Set) Dir() string {
+	if s == nil {
+		return ""
+	}
+	return s.dir
+}
+
 // extend returns the environment entry for name, with last added to its colon-separated list.
 func extend(env []string, name, last string) string {
 	for _, entry := range slices.Backward(env) {

@@ -43,6 +43,14 @@ func (c *Choice) Substitute() bool {
 
 // Open opens the driver that spec selects. The caller closes Choice.Driver.
 func Open(ctx context.Context, spec oracle.Spec, extras process.Extras) (*Choice, error) {
+	c, err := resolve(ctx, spec, extras)
+	if err == nil && c.Identity.Unconfined != "" && extras.Progress != nil {
+		extras.Progress(c.Identity.UnconfinedNote())
+	}
+	return c, err
+}
+
+func resolve(ctx context.Context, spec oracle.Spec, extras process.Extras) (*Choice, error) {
 	c := &Choice{Spec: spec}
 	if spec.Kind == oracle.SpecAuto || spec.Kind == oracle.SpecLive {
 		return c, c.firstAvailable(ctx, extras)

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/confine"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
@@ -39,6 +40,7 @@ func (d *Driver) learn(ctx context.Context) error {
 		return fmt.Errorf("%s: %w", d.image.name, err)
 	}
 	d.id.How = oracle.Container
+	d.id.Unconfined = confine.Gap(ctx, "its container can dial every port of this machine")
 	d.id.Source = d.image.source + ", " + d.eng.about
 	d.id.Digest = d.image.digest
 	if d.id.Argv = []string{d.entry, "{conf}"}; d.custom() {

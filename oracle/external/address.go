@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/internal/resources"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/confine"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -79,6 +80,7 @@ func Open(ctx context.Context, addrs []netip.AddrPort) (*Addresses, error) {
 		d.caps |= oracle.CapMany // up to Limit
 	}
 	d.id.How = oracle.Address
+	d.id.Unconfined = confine.Gap(ctx, "slotdiff has not started it")
 	d.id.Source = strings.TrimPrefix(oracle.Spec{Kind: oracle.SpecAddr, Addrs: addrs}.String(), "addr:")
 	return d, nil
 }

@@ -126,7 +126,7 @@ func (d *Driver) newHost() (h *host, err error) {
 		return nil, err
 	}
 	h.cmd.Stdout = w
-	err = spawn(h.cmd, spawnOptions{slack: timerSlack})
+	err = spawn(h.cmd, d.confined(h.cmd, d.run.Path(), spawnOptions{slack: timerSlack}))
 	w.Close()
 	if err != nil {
 		out.Close()

@@ -68,6 +68,7 @@ func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) 
 				d.opt.Failed(err)
 			}
 		}
+		d.observe(n)
 		return d.stopProbe(n)
 	})
 	d.reportsPID = info.PID != 0

@@ -53,6 +53,7 @@ func (n *node) newIncarnation(cmd *exec.Cmd) *incarnation {
 	appendLog := n.log.Listen(launch.ReadyLine, inc.ready)
 	inc.onLog = func(p []byte) {
 		n.CheckComplaint(p)
+		n.d.noteDenial(p)
 		appendLog(p)
 	}
 	return inc
@@ -190,7 +191,7 @@ func (n *node) launch(ctx context.Context) error {
 		return n.startError("start", err)
 	}
 	inc.cmd.Stdout, inc.cmd.Stderr = w, w
-	err = spawn(inc.cmd, spawnOptions{fixedAddresses: inc.scheduler != nil})
+	err = spawn(inc.cmd, n.d.confined(cmd, n.Dir(), spawnOptions{fixedAddresses: inc.scheduler != nil}))
 	w.Close()
 	if err != nil {
 		r.Close()

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/breakpoints"
+	"github.com/slotdiff/slotdiff/oracle/confine"
 	"github.com/slotdiff/slotdiff/oracle/counters"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -80,6 +81,11 @@ type Driver struct {
 	reportsPID bool        // cmd's server has a process_id in INFO
 	// asksForLeaks is set while Open finds out whether the server looks for leaks when it ends, and findsLeaks if it does.
 	asksForLeaks, findsLeaks bool
+	// rules is nil unless the servers are confined. ownPorts and usesContainers are what the first start of cmd has shown.
+	rules                    *confine.Rules
+	ownPorts, usesContainers bool
+	// denial reports the first write that the kernel has denied.
+	denial sync.Once
 
 	nodes *launch.Group
 
@@ -130,7 +136,7 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 		}
 	}
 	if err == nil {
-		err = d.learn(ctx)
+		err = d.learnConfined(ctx)
 	}
 	if err != nil && d.cmd == nil {
 		err = fmt.Errorf("process: %s: %w", opt.Binary.Argv[0], err)
@@ -237,6 +243,9 @@ type spawnOptions struct {
 	slack time.Duration
 	// fixedAddresses turns off address space randomization, if the system allows that. Servers order some things by their addresses.
 	fixedAddresses bool
+	// rules, if not nil, confine the process. own has the paths in which it may write then.
+	rules *confine.Rules
+	own   []string
 }
 
 var (

@@ -13,11 +13,34 @@ import (
 
 // spawn starts cmd in its own process group, so that Ctrl-C at the terminal reaches only slotdiff. The kernel kills it when slotdiff dies.
 func spawn(cmd *exec.Cmd, o spawnOptions) error {
-	spawner.Do(func() { go spawnLoop() })
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	done := make(chan error)
-	spawnQueue <- spawnRequest{cmd, o, done}
+	req := spawnRequest{cmd, o, done}
+	if o.rules != nil {
+		go req.serveConfined()
+	} else {
+		spawner.Do(func() { go spawnLoop() })
+		spawnQueue <- req
+	}
 	return <-done
+}
+
+// serveConfined starts the child from a thread of its own, whose confinement it inherits. The thread lasts as long as the child, which its end
+// would kill. It is never unlocked, so no other goroutine runs on it.
+func (req spawnRequest) serveConfined() {
+	runtime.LockOSThread()
+	release, err := req.rules.Restrict(req.own)
+	defer release()
+	if err == nil {
+		err = req.start()
+	}
+	if err != nil {
+		req.done <- err
+		return
+	}
+	pid := req.cmd.Process.Pid
+	req.done <- nil
+	awaitExit(pid)
 }
 
 type spawnRequest struct {
@@ -31,21 +54,20 @@ var (
 	spawnQueue = make(chan spawnRequest)
 )
 
-// spawnLoop starts all children on one thread that never ends: the kernel sends the
+// spawnLoop starts all children that are not confined on one thread that never ends: the kernel sends the
 // parent-death signal when the thread that forked ends, not the process.
 func spawnLoop() {
 	runtime.LockOSThread()
 	for req := range spawnQueue {
-		// The child inherits the slack, and 0 restores this thread's default. If the call fails, the child just has the default.
-		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(req.slack), 0, 0, 0)
-		err := req.start()
-		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 0, 0, 0, 0)
-		req.done <- err
+		req.done <- req.start()
 	}
 }
 
-// start lends the child the thread's personality. A container may forbid changing that.
+// start lends the child the thread's timer slack and personality. A container may forbid changing that.
 func (req spawnRequest) start() error {
+	// A slack of 0 restores this thread's default. If the call fails, the child just has the default.
+	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(req.slack), 0, 0, 0)
+	defer func() { _ = unix.Prctl(unix.PR_SET_TIMERSLACK, 0, 0, 0, 0) }()
 	const addrNoRandomize = 0x0040000
 	if req.fixedAddresses {
 		if old, _, errno := unix.RawSyscall(unix.SYS_PERSONALITY, addrNoRandomize, 0, 0); errno == 0 {

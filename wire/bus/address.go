@@ -28,3 +28,19 @@ func Addresses(frame []byte) iter.Seq2[int, []byte] {
 		}
 	}
 }
+
+// Ports returns every port that a frame announces, for its sender and in its gossip. Like [Addresses], it ignores whether the frame passes [Check].
+func Ports(frame []byte) (ports []uint16) {
+	for i := range Addresses(frame) {
+		fields := frame
+		offsets := []int{offPort, offCPort, offPPort}
+		if i != OfSender {
+			fields = frame[HeaderLen+i*GossipLen:]
+			offsets = []int{offGossipPort, offGossipCPort, offGossipPPort}
+		}
+		for _, off := range offsets {
+			ports = append(ports, binary.BigEndian.Uint16(fields[off:]))
+		}
+	}
+	return ports
+}

@@ -20,10 +20,13 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
-// Isolate runs the whole command again in a network namespace if a case names an address beyond loopback, and returns the result as an error of
-// [exit.OfRerun]. Inside that namespace, it returns a context that allows every address. If no namespace is possible, it prints why and returns ctx, and
-// the runner then refuses those cases. servers are the values of --oracle and --target.
+// Isolate returns the context in which to open the servers for some cases. Those servers are confined if a case comes from a file.
+//
+// If a case names an address beyond loopback, or one from a file names a literal port, Isolate runs the whole command again in a network namespace, and
+// returns the result as an error of [exit.OfRerun]. Inside that namespace, its context allows every address. If no namespace is possible, the runner
+// refuses the cases that name such an address or the port of another program, and Isolate prints why. servers are the values of --oracle and --target.
 func Isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, servers ...string) (context.Context, error) {
+	ctx, ports := runner.Confine(ctx, list)
 	var specs []oracle.Spec
 	for _, text := range servers {
 		if spec, err := oracle.ParseSpec(text); err == nil { // opening the server reports the error
@@ -40,7 +43,8 @@ func Isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, serve
 	needsNamespace := func(c *scenario.Case) bool { // no namespace makes a forbidden path safe
 		return runner.StaysLocal(c, guard) != nil && runner.StaysLocal(c, loopback.OnlyPaths()) == nil
 	}
-	if !slices.ContainsFunc(list, needsNamespace) {
+	wouldRefuse := slices.ContainsFunc(list, needsNamespace)
+	if !wouldRefuse && len(ports) == 0 {
 		return ctx, nil
 	}
 	err := prepareIsolation(ctx, specs, reporting.Lines(stderr))
@@ -53,7 +57,9 @@ func Isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, serve
 			return ctx, exit.OfRerun(exit.Code(err), err)
 		}
 	}
-	fmt.Fprintf(stderr, "cases that name addresses beyond loopback are refused, because they cannot be isolated: %v\n", err)
+	if wouldRefuse {
+		fmt.Fprintf(stderr, "cases that name addresses beyond loopback or ports of other programs are refused, because they cannot be isolated: %v\n", err)
+	}
 	return ctx, nil
 }
 

@@ -1,14 +1,16 @@
 package trace
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 )
 
-// StaysLocal returns an error if the trace's directives have an address or a path that the guard forbids, or if a step has such a path. A step's
+// StaysLocal returns an error if the trace's directives have an address or a path that the guard forbids, or if a step has such a path or port. A step's
 // addresses are checked when it runs, and so are the values of its placeholders; a step that fails that check is not sent, and counts as held.
 func (t *Trace) StaysLocal(g loopback.Guard) error {
+	g = g.Literal()
 	if err := g.Start(t.Start, nil); err != nil {
 		return err
 	}
@@ -20,7 +22,7 @@ func (t *Trace) StaysLocal(g loopback.Guard) error {
 		} else if !s.IsCommand() {
 			continue
 		}
-		if err := loopback.OnlyPaths().Command(args...); err != nil {
+		if err := cmp.Or(loopback.OnlyPaths().Command(args...), g.Ports(args...)); err != nil {
 			return fmt.Errorf("step %d: %w", i+1, err)
 		}
 	}

@@ -2,6 +2,7 @@ package loopback
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,7 +39,8 @@ func (g Guard) File(name string, content []byte) error {
 	for line := range bytes.Lines(content) {
 		n++
 		if host, ok := nodeHost(line); ok {
-			if err := g.check(fmt.Sprintf("%s line %d", name, n), host); err != nil {
+			where := fmt.Sprintf("%s line %d", name, n)
+			if err := cmp.Or(g.check(where, host), g.ports(where, string(line))); err != nil {
 				return err
 			}
 		}

@@ -17,7 +17,7 @@ func (g Guard) Frame(frame []byte) error {
 			return g.check(fmt.Sprintf("packet gossip entry %d", i), ip)
 		}
 	}
-	return nil
+	return g.framePorts(frame)
 }
 
 // reach is the length of the packet prefix that can hold addresses.

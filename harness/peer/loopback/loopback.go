@@ -8,7 +8,8 @@
 // The same guard keeps the servers in their own directories. It rejects a path that leads out of the node's directory, and any module but slotdiff's.
 // No flag or namespace allows those; see [PathError].
 //
-// The guard cannot detect a script that builds a command at run time, nor a command or a directive of another server that it does not know.
+// Paths and ports are recognized by their form, in any directive and, for ports, in any command; see [PortError]. The guard cannot detect a script that
+// builds a command at run time. Package confine has the kernel stop that.
 package loopback
 
 import (
@@ -20,12 +21,19 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/runenv"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // Guard decides which addresses and paths may be given to servers. The zero value allows only loopback.
 type Guard struct {
 	nets     []netip.Prefix
 	isolated bool // the servers can reach only loopback, so every address is allowed
+
+	// refuses, if not nil, says which literal ports are rejected. literal is set if the guard reads the text of an input, and standIns are
+	// the ports of that input's actors.
+	refuses  func(port uint16) bool
+	literal  bool
+	standIns []uint16
 }
 
 // Held is the reason under which a fuzzer counts the inputs that it withheld because a server would have dialed beyond loopback.
@@ -42,10 +50,14 @@ func Isolated(ctx context.Context) context.Context {
 	return runenv.With(ctx, func(env *runenv.Env) { env.AllowedNets, env.Isolated = nil, true })
 }
 
-// In returns the guard of ctx.
+// In returns the guard of ctx. For an input from a file, it rejects the literal ports on which another program listens.
 func In(ctx context.Context) Guard {
 	env := runenv.Of(ctx)
-	return Guard{nets: env.AllowedNets, isolated: env.Isolated}
+	g := Guard{nets: env.AllowedNets, isolated: env.Isolated}
+	if env.Confinement.FromFile {
+		g.refuses = oracle.IsForeignPort
+	}
+	return g
 }
 
 // Nets are the networks that are allowed besides loopback, as the flag --allow-net takes them.

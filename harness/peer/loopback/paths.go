@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
-
-	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
 // PathError locates an input with which a server could reach files outside its node's directory, or run the input's own code. Unlike an address, that
@@ -21,9 +19,6 @@ func (e *PathError) Error() string { return fmt.Sprintf("%s: %.200q %s", e.Where
 // OnlyPaths returns a guard that allows every address, and so rejects nothing but paths.
 func OnlyPaths() Guard { return Guard{isolated: true} }
 
-// namesPath matches the directives whose value is a file or a directory. It goes by the words of a name, so that other servers' directives match too.
-var namesPath = lazyre.New(`(^|[-_.])(dir|directory|folder|path)([-_.]|$)|(file|dir|path)(name)?$|^(include|unixsocket)$`)
-
 const (
 	// testModule is the only module that a node may load. The runner writes that file itself.
 	testModule = "./slotdiff.so"
@@ -36,14 +31,28 @@ const (
 // checkSetting checks the value of a directive, whose name is in lower case.
 func checkSetting(name, value string) error {
 	switch {
-	case name == "loadmodule" && value != testModule:
+	case name == "loadmodule" && value == testModule:
+		return nil
+	case name == "loadmodule":
 		return moduleError(name, value)
 	case name == "include": // the guard would not see the directives in that file
 		return &PathError{name, value, "may hold any directive; write them in the case"}
 	case name == "dir" && value == unwritable:
 		return nil
-	case namesPath.MatchString(name):
-		return checkPath(name, value)
+	}
+	return checkValue(name, value)
+}
+
+// checkValue checks the value of any directive for paths. slotdiff cannot know which directives of a server name files, so it takes the value for a
+// path, and also each part of a list or of a form such as rdb:PATH.
+func checkValue(name, value string) error {
+	if err := checkPath(name, value); err != nil {
+		return err
+	}
+	for part := range strings.FieldsFuncSeq(value, func(r rune) bool { return strings.ContainsRune(" \t:=,;", r) }) {
+		if err := checkPath(name, part); err != nil {
+			return err
+		}
 	}
 	return nil
 }

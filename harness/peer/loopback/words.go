@@ -2,6 +2,7 @@ package loopback
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -28,6 +29,14 @@ func (g Guard) Command(args ...string) error {
 	if len(args) == 0 {
 		return nil
 	}
+	if err := g.command(args); err != nil {
+		return err
+	}
+	return g.Ports(args...)
+}
+
+// command is [Guard.Command] without the check of ports. args is not empty.
+func (g Guard) command(args []string) error {
 	name, sub := lower(args[0]), ""
 	if len(args) > 1 && Inspects([]byte(name)) {
 		sub = lower(args[1])
@@ -109,7 +118,12 @@ func (g Guard) line(name, value string) error {
 	case lower(args[0]) == "rename-command" && len(args) > 2:
 		return checkRename(lower(args[1]), args[2])
 	}
-	return g.Directive(args[0], args[1])
+	for _, word := range args[2:] {
+		if err := checkValue(lower(args[0]), word); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(g.Directive(args[0], args[1]), g.ports(lower(args[0]), args...))
 }
 
 // split splits a line as a server does. It returns nil if the quotes do not match.
@@ -136,7 +150,7 @@ var setting = lazyre.New(`(?i)["'](config|module)["']\s*,\s*["'](set|load|loadex
 // literal matches one argument of a call, and captures it if it is a plain string.
 var literal = lazyre.New(`,\s*(?:"([^"\\]*)"\s*|'([^'\\]*)'\s*|)([^,]*)`)
 
-// computed stands for an argument that a script computes. It is forbidden wherever a path is wanted.
+// computed stands for an argument that a script computes. It could be a path, so no directive may have it.
 const computed = "/(computed at run time)"
 
 // settings checks the calls of CONFIG SET and MODULE LOAD in a script for paths.

@@ -14,6 +14,7 @@ import (
 type dryRun struct {
 	names   *names.Table
 	puppets map[string]*puppet.Template // as the steps so far have set them
+	ports   []uint16                    // the actors' client and bus ports
 }
 
 func newDryRun(steps []*Reading) *dryRun {
@@ -38,6 +39,7 @@ func newDryRun(steps []*Reading) *dryRun {
 			t := puppet.NewTemplate(id, port+bus.PortIncrement)
 			r.puppets[name] = &t
 		}
+		r.ports = append(r.ports, port, port+bus.PortIncrement)
 		port++
 	}
 	return r

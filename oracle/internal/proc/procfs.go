@@ -3,6 +3,7 @@
 package proc
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/binary"
@@ -135,14 +136,34 @@ func Listeners(pid int) (addrs []netip.AddrPort) {
 	if len(sockets) == 0 {
 		return nil
 	}
+	return listeners(base, func(inode string) bool { return sockets["socket:["+inode+"]"] })
+}
+
+// AllListeners returns the TCP addresses that any process of this network namespace listens on.
+func AllListeners() []netip.AddrPort {
+	return listeners("/proc/self/", func(string) bool { return true })
+}
+
+// listeners returns the addresses of the wanted sockets among those that listen in the network namespace of a process. base is its folder in /proc.
+func listeners(base string, wanted func(inode string) bool) (addrs []netip.AddrPort) {
+	const local, state, inode, listening = 1, 3, 9, "0A"
 	for _, table := range []string{"net/tcp", "net/tcp6"} {
-		text, _ := os.ReadFile(base + table)
-		for line := range strings.Lines(string(text)) {
-			const local, state, inode, listening = 1, 3, 9, "0A"
-			if f := strings.Fields(line); len(f) > inode && f[state] == listening && sockets["socket:["+f[inode]+"]"] {
+		file, err := os.Open(base + table)
+		if err != nil {
+			continue // the process has ended, or the kernel has no IPv6
+		}
+		lines := bufio.NewScanner(file)
+		lines.Scan() // the heading
+		for lines.Scan() {
+			f := strings.Fields(lines.Text())
+			if len(f) <= inode || f[state] != listening {
+				break // the listeners come first, and thousands of connections may follow
+			}
+			if wanted(f[inode]) {
 				addrs = append(addrs, parseSocket(f[local]))
 			}
 		}
+		file.Close()
 	}
 	return addrs
 }
