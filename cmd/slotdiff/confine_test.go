@@ -92,7 +92,7 @@ func TestWrapperThatWritesElsewhere(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			w := plainWorkspace(t, "LOG="+t.TempDir())
+			w := plainWorkspace(t, "LOG="+t.TempDir(), confine.WritableVariable+"=")
 			w.write(t, "one.case", withKey)
 			w.write(t, "server", "#!/bin/sh\n"+tt.line+"\nexec slotnode \"$@\"\n")
 			code, out := w.run(t, "sh", tt.command+" --oracle recorded --target cmd:./server")

@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/node/server"
+	"github.com/slotdiff/slotdiff/oracle/confine"
 )
 
 // The scripts run the tool itself: the test executable under its name, which is
@@ -53,6 +54,7 @@ func TestScripts(t *testing.T) {
 			env.Setenv("PATH", bin+string(os.PathListSeparator)+env.Getenv("PATH"))
 			env.Setenv("NO_COLOR", "1")
 			env.Setenv("SRC", root)
+			env.Setenv(confine.WritableVariable, env.WorkDir) // the faulty servers keep their counters there
 			return err
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "counted": counted},

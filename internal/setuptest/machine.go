@@ -24,6 +24,8 @@ func init() {
 		for _, name := range ofCI {
 			_ = os.Unsetenv(name) // it cannot fail on Unix
 		}
+		// The faulty servers of the tests count their starts and crashes in temporary folders, so they need what such a wrapper of a user needs.
+		_ = os.Setenv("SLOTDIFF_ALLOW_WRITE", os.TempDir())
 	}
 }
 

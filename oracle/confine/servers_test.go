@@ -26,6 +26,7 @@ func TestServersReachOnlyTheirOwn(t *testing.T) {
 	if _, gap := confine.RulesOf(confine.FromFile(t.Context())); gap != "" {
 		t.Skip(gap)
 	}
+	t.Setenv(confine.WritableVariable, "")
 	redis := func(ctx context.Context) (oracle.Driver, error) {
 		return process.Open(ctx, process.Options{Binary: oracletest.Binary(t)})
 	}
@@ -44,20 +45,20 @@ func TestServersReachOnlyTheirOwn(t *testing.T) {
 				if confined {
 					ctx = confine.FromFile(ctx)
 				}
+				listeners := []*net.TCPListener{listen(t), listenAmongRunPorts(t)}
 				d, err := tt.open(ctx)
 				if err != nil {
 					t.Fatal(err)
 				}
-				tryToReach(t, setuptest.CloseAtEnd(t, d), tt.shared, !confined)
+				tryToReach(t, setuptest.CloseAtEnd(t, d), listeners, tt.shared, !confined)
 			})
 		}
 	}
 }
 
-// tryToReach has a server write to a foreign folder and dial two foreign listeners, of which one is among the ports that runs use.
-func tryToReach(t *testing.T, d oracle.Driver, shared, wantReached bool) {
+// tryToReach has a server write to a foreign folder and dial some foreign listeners.
+func tryToReach(t *testing.T, d oracle.Driver, listeners []*net.TCPListener, shared, wantReached bool) {
 	t.Helper()
-	listeners := []*net.TCPListener{listen(t, 0), listenAmongRunPorts(t)}
 	spec := oracle.NodeSpec{Name: "a", Shared: shared, Directives: [][2]string{{"cluster-enabled", "no"}}}
 	a := oracletest.Start(t, d, spec)
 	peer := oracletest.Start(t, d, spec)
@@ -88,9 +89,9 @@ func tryToReach(t *testing.T, d oracle.Driver, shared, wantReached bool) {
 	}
 }
 
-func listen(t *testing.T, port int) *net.TCPListener {
+func listen(t *testing.T) *net.TCPListener {
 	t.Helper()
-	l, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})
+	l, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		t.Fatal(err)
 	}
