@@ -29,18 +29,12 @@ func Addresses(frame []byte) iter.Seq2[int, []byte] {
 	}
 }
 
-// Ports returns every port that a frame announces, for its sender and in its gossip. Like [Addresses], it ignores whether the frame passes [Check].
-func Ports(frame []byte) (ports []uint16) {
-	for i := range Addresses(frame) {
-		fields := frame
-		offsets := []int{offPort, offCPort, offPPort}
-		if i != OfSender {
-			fields = frame[HeaderLen+i*GossipLen:]
-			offsets = []int{offGossipPort, offGossipCPort, offGossipPPort}
-		}
-		for _, off := range offsets {
-			ports = append(ports, binary.BigEndian.Uint16(fields[off:]))
-		}
+// Ports returns the client, bus and plaintext port that go with the address which [Addresses] has yielded at index i.
+func Ports(frame []byte, i int) [3]uint16 {
+	be := binary.BigEndian
+	if i == OfSender {
+		return [3]uint16{be.Uint16(frame[offPort:]), be.Uint16(frame[offCPort:]), be.Uint16(frame[offPPort:])}
 	}
-	return ports
+	entry := frame[HeaderLen+i*GossipLen:]
+	return [3]uint16{be.Uint16(entry[offGossipPort:]), be.Uint16(entry[offGossipCPort:]), be.Uint16(entry[offGossipPPort:])}
 }

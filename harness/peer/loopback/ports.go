@@ -76,14 +76,19 @@ func (g Guard) port(where string, port uint16) error {
 	return &PortError{Where: where, Port: port}
 }
 
-// framePorts checks the ports that a packet announces for its sender and in its gossip.
+// framePorts checks the ports on loopback that a packet announces for its sender and in its gossip.
 func (g Guard) framePorts(frame []byte) error {
 	if !g.literal {
 		return nil
 	}
-	for _, port := range bus.Ports(frame) {
-		if err := g.port("packet", port); err != nil {
-			return err
+	for i, ip := range bus.Addresses(frame) {
+		if !(Guard{}).Host(ip) { // it is in a network that the user has allowed
+			continue
+		}
+		for _, port := range bus.Ports(frame, i) {
+			if err := g.port("packet", port); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
