@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"errors"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/node/command/glob"
 )
 
@@ -117,7 +119,7 @@ func (b *builder) perform(a *session.Action) {
 	if a.StopsNode() {
 		b.Note(a.Where, "%s became kill, which saves nothing", a.Name())
 		b.stop(h)
-		b.commands++
+		b.count(a, "kill", []scenario.Word{scenario.Lit(h.name)})
 		return
 	}
 	if couldNotConnect(a) {
@@ -164,9 +166,8 @@ func isAutomatic(a *session.Action) bool {
 	return !a.Typed && (a.Is("COMMAND", "CLIENT SETINFO", "CLIENT MAINT_NOTIFICATIONS") || a.Is("COMMAND DOCS") && len(a.Args) == 2)
 }
 
-// machineDirective matches the directives with which an untrusted report could make a server write files or listen anywhere.
-var machineDirective = lazyre.New(
-	`(?i)^(dir|dbfilename|append(file|dir)name|(log|pid|acl)file|cluster-config-file|unixsocket.*|bind|port|tls-.*|protected-mode)$`)
+// machineDirective matches the directives with which an untrusted report could make a server listen anywhere. The loopback guard finds paths.
+var machineDirective = lazyre.New(`(?i)^(bind|port|tls-.*|protected-mode)$`)
 
 const noteDatabase = "a cluster has only database 0, which is used instead"
 
@@ -189,7 +190,7 @@ func (b *builder) leftOut(a *session.Action) bool {
 	case a.Is("CONFIG SET"):
 		for i := 2; i < len(a.Args); i += 2 {
 			if name, _, _ := strings.Cut(a.Args[i], "\x00"); machineDirective.MatchString(name) {
-				why = "it would change the files or ports of the server"
+				why = "it would change the ports of the server"
 			}
 		}
 	}
@@ -208,7 +209,7 @@ func (b *builder) send(a *session.Action, h *host) {
 	c := b.connection(a, h)
 	b.prepare(a, c)
 	c.messages = append(c.messages, cutMessages(a)...)
-	b.commands++
+	b.count(a, c.actor, words)
 	if a.Blocked && a.MayBlock() && !c.inMulti {
 		c.blocking = a
 		b.step(c.actor, "send", words)
@@ -220,6 +221,21 @@ func (b *builder) send(a *session.Action, h *host) {
 	}
 	b.step(c.actor, words).Comment = b.reportedAnswer(a)
 	b.follow(a, c)
+}
+
+// maxListedCommand is how many characters of a command are listed.
+const maxListedCommand = 120
+
+// count counts a command of the case, and lists it with the place that it came from.
+func (b *builder) count(a *session.Action, actor string, words []scenario.Word) {
+	b.commands++
+	text := actor
+	for _, w := range words {
+		if len(text) <= maxListedCommand {
+			text += " " + w.String()
+		}
+	}
+	b.listed = append(b.listed, a.Where+": "+safetext.Ellipsis(text, maxListedCommand))
 }
 
 // prepare puts a connection and its node into the state in which the report sent a command.
@@ -416,8 +432,9 @@ func (b *builder) words(a *session.Action, h *host) (words []scenario.Word, ok b
 		}
 	}
 	for i := 2; a.Is("CONFIG SET") && i+1 < len(a.Args); i += 2 {
-		switch name := strings.ToLower(a.Args[i]); {
-		case guard.Directive(name, a.Args[i+1]) != nil:
+		name := strings.ToLower(a.Args[i])
+		switch _, isAbroad := errors.AsType[*loopback.Error](guard.Directive(name, a.Args[i+1])); {
+		case isAbroad:
 			words[i+1] = h.ref("ip")
 		case a.Args[i+1] == "0":
 		case name == "cluster-announce-bus-port": // other nodes would dial whatever listens there

@@ -12,8 +12,8 @@
 // A command goes to the node at its prompt, or else to the one that a caption names, as "On the replica (port 7001):" does.
 // A label such as "Client 2:" or a prompt such as "client2>" selects a connection, and a blocking command becomes the steps send and recv.
 // The answers show a connection's protocol, and may be raw replies such as +OK. The same commands on several servers become a case for one node.
-// Left out are the commands that clients send by themselves, scripts that name another host, MODULE LOAD, CONFIG SET of paths and ports,
-// and AUTH unless the input sets a password.
+// Left out are the commands that clients send by themselves, scripts that name another host, MODULE LOAD, CONFIG SET of ports and of paths
+// outside the node's folder, and AUTH unless the input sets a password. Every password that remains is replaced by a made-up one.
 package importer
 
 import (
@@ -50,6 +50,8 @@ type Result struct {
 	Text []byte
 	// Summary says what the input was taken for, and what the case has.
 	Summary string
+	// Commands has each command of the case after the place of the input that it came from, as in "line 3: a GET k".
+	Commands []string
 	// Notes say what was left out, changed or guessed.
 	Notes []string
 	// Reference is the product that the case must be recorded from. It is empty for Redis.
@@ -115,7 +117,7 @@ func (b *builder) finish() (*Result, error) {
 		b.checkAtEnd = true
 		b.Note("", `the case is long, so the invariants are checked only after its last step; remove "probe: end" to check them after each`)
 	}
-	res := &Result{Summary: b.summary(), Notes: b.NoteLines()}
+	res := &Result{Summary: b.summary(), Commands: b.listed, Notes: b.NoteLines()}
 	c := &scenario.Case{Path: "imported case", Comments: []string{reported.Origin + b.Format + "."}, Sections: b.sections}
 	for _, note := range res.Notes {
 		c.Comments = append(c.Comments, commentText("Note: "+note))

@@ -56,6 +56,7 @@ func buildWithPuppets(s *session.Session, t *traffic.Traffic, selected string) (
 	}
 	r.nameHosts()
 	r.planConnections()
+	r.replacePasswords()
 	r.setUpPuppets()
 	r.section("the capture")
 	i := 0

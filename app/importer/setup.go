@@ -32,7 +32,8 @@ type builder struct {
 
 	sections          []scenario.Section
 	commands, packets int
-	slowSteps         int // steps that take a second or more
+	listed            []string // as in [Result].Commands
+	slowSteps         int      // steps that take a second or more
 	checkAtEnd        bool
 	setsPassword      bool
 	hasWritten        bool // a command may have changed keys
@@ -71,6 +72,7 @@ func buildCase(s *session.Session) (*Result, error) {
 	b.infer()
 	b.nameHosts()
 	b.planConnections()
+	b.replacePasswords()
 	for _, g := range b.guesses {
 		b.Note(g.where, "the input does not say whose id %.44s is; it was taken for that of node %s", g.id, g.host.name)
 	}

@@ -11,20 +11,28 @@ import (
 
 const redacted = "(redacted)"
 
-// passwordDirective matches the directives whose value is a password.
-var passwordDirective = lazyre.New(`(?i)^(requirepass|masterauth|primaryauth|tls-(client-)?key-file-pass)$`)
+// passwordDirective matches the directives whose value is a password. It goes by the end of the name, so that other servers' directives match too.
+var passwordDirective = lazyre.New(`(?i)^[\w.-]*(pass|passwd|password|auth|secret)$`)
 
-// passwordsIn returns the indexes of the arguments of a command that are passwords or their hashes.
-func passwordsIn(args []string) (at []int) {
+// IsPasswordDirective reports whether the value of a directive is a password.
+func IsPasswordDirective(name string) bool { return passwordDirective.MatchString(name) }
+
+// PasswordsIn returns the indexes of the arguments of a command that are passwords or their hashes.
+func PasswordsIn(args []string) (at []int) {
 	is := func(i int, word string) bool { return i >= 0 && strings.EqualFold(args[i], word) }
+	const firstMigrateOption = 6
+	isOption := func(i int, word string) bool { return i >= firstMigrateOption && is(i, word) }
 	for i := 1; i < len(args); i++ {
 		switch {
 		case is(0, "AUTH") && i == len(args)-1,
 			is(0, "HELLO") && is(i-2, "AUTH"),
-			is(0, "MIGRATE") && (is(i-1, "AUTH") || is(i-2, "AUTH2")),
-			is(0, "CONFIG") && is(1, "SET") && passwordDirective.MatchString(args[i-1]),
+			is(0, "MIGRATE") && (isOption(i-1, "AUTH") || isOption(i-2, "AUTH2")),
+			is(0, "CONFIG") && is(1, "SET") && i%2 == 1 && IsPasswordDirective(args[i-1]),
+			is(0, "SENTINEL") && IsPasswordDirective(args[i-1]),
 			is(0, "ACL") && is(1, "SETUSER") && i > 2 && strings.IndexAny(args[i], "><#!") == 0:
 			at = append(at, i)
+		case is(0, "MIGRATE") && isOption(i, "KEYS") && !isOption(i-1, "AUTH2"):
+			return at
 		}
 	}
 	return at
@@ -32,7 +40,7 @@ func passwordsIn(args []string) (at []int) {
 
 func redactCommand(args []string) []string {
 	args = slices.Clone(args)
-	for _, i := range passwordsIn(args) {
+	for _, i := range PasswordsIn(args) {
 		args[i] = redacted
 	}
 	return args
@@ -55,7 +63,7 @@ func redactReply(e *Event) resp.Value {
 		}
 	}
 	if v.IsError() && e.Request != nil { // an error may quote the arguments
-		for _, i := range passwordsIn(e.Request.Command) {
+		for _, i := range PasswordsIn(e.Request.Command) {
 			v.Str = bytes.ReplaceAll(v.Str, []byte("'"+e.Request.Command[i]+"'"), []byte(redacted))
 		}
 	}

@@ -35,7 +35,8 @@ func importCommand() *cobra.Command {
 
 The case starts the cluster that the input implies. Ids and addresses become names, so it never
 connects to the hosts of the report. A command goes to the node at its prompt or in its caption.
-What was left out, changed or guessed is listed on standard error.
+Passwords are replaced by made-up ones. Standard error lists each command with the line that it
+came from, and then what was left out, changed or assumed.
 Read the case, then let slotdiff record fill in Redis's answers and compare them with the report's.
 
 --topology gives the cluster instead: '7000=0-8191 7001=8192-16383 7003=replica:7000', a file
@@ -78,6 +79,9 @@ of these lines at its place. A NODE is a port or HOST:PORT.
 				return fmt.Errorf("import: %w", err)
 			}
 			say := reporting.Lines(cmd.ErrOrStderr())
+			for _, command := range res.Commands {
+				say(command)
+			}
 			for _, note := range res.Notes {
 				say("note: " + note)
 			}

@@ -156,7 +156,7 @@ func (r *textReader) startCLI(run shell.Run) {
 	for text := range strings.Lines(run.Stdin.Text) {
 		args, ok := splitArgs(text)
 		if !ok || strings.HasPrefix(text, "*") {
-			r.Note(r.where(), "skipped: the input of redis-cli from %.40q on", text)
+			r.Note(r.where(), "skipped: the input of redis-cli from %.40q on", WithoutSecrets(text))
 			return
 		}
 		if len(args) > 0 {

@@ -43,7 +43,7 @@ func (r *textReader) mergeComparison() {
 			first[0].Where)
 		for i, a := range commands[other] {
 			if len(a.Reply) > 0 && !slices.Equal(a.Reply, first[i].Reply) {
-				r.Note(a.Where, "the other server answers %.100s", ReplyText(a.Reply))
+				r.Note(a.Where, "the other server answers %.100s", a.quotableReply())
 			}
 		}
 	}
@@ -85,4 +85,12 @@ func answerIndependently(first, second []*Action) bool {
 		}
 	}
 	return false
+}
+
+// quotableReply returns the reply for a note. That of a command which may show a password is not quoted.
+func (a *Action) quotableReply() string {
+	if a.Is("CONFIG GET", "DEBUG INTERNAL_SECRET") || strings.HasPrefix(a.Name(), "ACL ") {
+		return "otherwise"
+	}
+	return WithoutSecrets(ReplyText(a.Reply))
 }

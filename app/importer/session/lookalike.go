@@ -52,7 +52,9 @@ func (r *textReader) noteLookalikes(l line, taken []string) (found bool) {
 }
 
 // skip notes that a part of the current line is left out. The note quotes the part, and so is not merged with the notes of other lines.
-func (r *textReader) skip(part, why string) { r.Note(r.where(), "skipped: %s: %.60q", why, part) }
+func (r *textReader) skip(part, why string) {
+	r.Note(r.where(), "skipped: %s: %.60q", why, WithoutSecrets(part))
+}
 
 // partsOf returns the parts of a line that may be a command or a redis.conf directive.
 func partsOf(text string) (parts []string) {

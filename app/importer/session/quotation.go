@@ -65,7 +65,7 @@ const minSentenceWords = 4
 
 // readsAsSentence reports whether a text that starts with the name of a command is prose.
 func readsAsSentence(text string) bool {
-	text = remark.ReplaceAllString(text, "")
+	text, _ = cutRemark(text)
 	if args, ok := splitArgs(text); ok {
 		if c, _ := (&Action{Args: args}).Command(); c == nil { // a report about a wrong number of arguments would show the error
 			return true

@@ -196,7 +196,7 @@ func (r *textReader) substitute(source string, runs []shell.Run) (output string,
 			return id, true
 		}
 	}
-	r.Note(r.where(), "the output of %.60s is unknown, so <output> stands for it", source)
+	r.Note(r.where(), "the output of %.60s is unknown, so <output> stands for it", WithoutSecrets(source))
 	return "<output>", false
 }
 

@@ -27,8 +27,6 @@ var (
 	// crashReport matches the log of a server that has crashed, and aboutCrash the words with which a person describes a crash.
 	crashReport = lazyre.New(`BUG REPORT START|crashed by signal|ASSERTION FAILED|Guru Meditation|ERROR: \w+Sanitizer|Segmentation fault`)
 	aboutCrash  = lazyre.New(`(?i)crash|segfault|panic|\bdie[sd]\b`)
-	// remark matches a comment that the report's author has written after a command, such as "<-- hangs", in a form that is not taken for an argument.
-	remark = lazyre.New(`\s+(<-+|<=+|←)\s.*$|\s+(#|//)\s+[^\s"'][^"']*$|\s\s+(#|//|--\s)[^"']+$`)
 )
 
 // textReader reads a transcript, a file of commands or a MONITOR log.
@@ -136,6 +134,11 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 		r.closeOutput()
 		r.current.bare = false
 	case (plain || r.current.bare) && isCommand(l.text) && !l.fromRaw && !r.output.expects(l.text):
+		if r.mayBeSentence() {
+			r.closeOutput()
+			r.skip(l.text, "it may be part of a sentence; if it is a command, put a prompt such as \"redis>\" before it")
+			return nil
+		}
 		if r.blocks[l.block].bare && r.current.addr == "" {
 			r.current.addr = r.firstAddr()
 		}
@@ -265,13 +268,11 @@ const maxCommandLines = 200
 // command adds what was typed on the current line.
 func (r *textReader) command(text string, p promptInfo) error {
 	r.closeOutput()
-	if m := remark.FindStringIndex(text); m != nil && !strings.HasPrefix(strings.ToUpper(text), "SORT") {
-		if _, ok := splitArgs(text[:m[0]]); ok {
-			r.Note(r.where(), "the end of the line was taken for a remark, not for arguments")
-			if parseCaption(text[m[0]:]) != nil && p.addr == "" && (r.caption == nil || r.followed) {
-				r.setCaption(&caption{})
-			}
-			text = text[:m[0]]
+	text, remark := cutRemark(text)
+	if remark != "" {
+		r.Note(r.where(), "the end of the line was taken for a remark, not for arguments")
+		if parseCaption(remark) != nil && p.addr == "" && (r.caption == nil || r.followed) {
+			r.setCaption(&caption{})
 		}
 	}
 	if r.sendSeveral(text, p) {
@@ -293,7 +294,7 @@ func (r *textReader) command(text string, p promptInfo) error {
 		args, ok = splitArgs(text)
 	}
 	if !ok {
-		return fmt.Errorf("unbalanced quotes in %.60q; close the quote, and put a space after it", r.lines[r.at].text)
+		return fmt.Errorf("unbalanced quotes in %.60q; close the quote, and put a space after it", WithoutSecrets(r.lines[r.at].text))
 	}
 	if len(args) > 0 {
 		r.noteCleaning(text, end, false)

@@ -150,7 +150,7 @@ func ofShards(values []string) (members []*Member) {
 				slots = slots.Union(&some)
 			}
 		}
-		if name == "id" {
+		if name == "id" && i+2 < len(values) && values[i+2] != "slots" && values[i+2] != "nodes" { // no field of a node follows a shard's own id
 			m := &Member{}
 			m.Name = value
 			shard, members = append(shard, m), append(members, m)
