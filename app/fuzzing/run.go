@@ -83,6 +83,9 @@ func (c *selected) mark(ctx context.Context, engine string) (end func() error, e
 	if c.start, err = campaign.Begin(c.Output.Dir, c.Resume, engine, c.Servers.Settings(ctx, c.Rules), c.shard, c.began); err != nil {
 		return nil, err
 	}
+	if c.concludes() {
+		c.start.WorkInPrivate()
+	}
 	c.rows = triage.StoreRows(c.start.Failures(), c.bugs.ForCampaign(), c.Rules.Policy().ReferenceKind)
 	return func() error {
 		c.rows.Close()

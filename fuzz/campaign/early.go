@@ -118,7 +118,7 @@ func (r *runner) showWhole(g triage.Finding, line evidence.Line, replay func() s
 // replayOf returns a command that replays a filed finding, also after the campaign. It is empty if the finding has no input.
 func (r *runner) replayOf(g *triage.Finding) string {
 	if r.opts.Early.Dir == "" || g.Replay == "" {
-		return g.Replay
+		return r.finalReplay(g)
 	}
 	text, err := os.ReadFile(g.Path)
 	if err != nil {

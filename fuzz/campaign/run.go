@@ -184,7 +184,10 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	r.state.Lives++
 	r.state.Next = r.state.Shard.after(r.state.Next)
 	r.harvested, r.state.Marked = r.state.Next, true
-	if err := errors.Join(opts.Start.use(evidence.Build(&r.target)), writeJSON(filepath.Join(r.dir, stateFile), &r.state)); err != nil {
+	if r.dir, err = opts.Start.use(r.dir, evidence.Build(&r.target)); err != nil {
+		return nil, err
+	}
+	if err := writeJSON(filepath.Join(r.dir, stateFile), &r.state); err != nil {
 		return nil, err
 	}
 	if r.log, err = os.OpenFile(filepath.Join(r.dir, "log.jsonl"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {

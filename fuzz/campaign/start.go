@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence/mark"
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
 
 // Start is the directory of a campaign, marked as unfinished from before its servers start until its summary is written.
@@ -31,6 +32,9 @@ type Start struct {
 	// isNew is set if Begin has made the directory, and wasUnfinished if it had a mark already. hasRun is set once a campaign uses it.
 	isNew, wasUnfinished, hasRun bool
 	isDismissed                  bool
+	// isPrivate is set if the campaign is to work in another directory. private holds that once the campaign runs.
+	isPrivate bool
+	private   *rundir.Dir
 }
 
 // Begin makes and marks the directory of a campaign below root. If resume is not empty, it marks that campaign instead, and takes on its open failures.
@@ -75,7 +79,7 @@ func (s *Start) reopen(path string) (_ []register.Entry, err error) {
 	}
 	m, err := mark.Read(s.dir)
 	s.mark.Shard = m.Shard
-	return m.Open, err
+	return m.Open, cmp.Or(err, s.checkNotLost(m))
 }
 
 // hasState reports whether a campaign, or one of the engines that take turns in it, has a state with some property.
@@ -114,17 +118,21 @@ func (s *Start) isEmpty() bool {
 	return s.isNew || s.wasUnfinished && len(entries) == 1
 }
 
-// use notes that a campaign of some build runs in the directory. An earlier summary goes, so that it never stands for this part of the campaign.
-func (s *Start) use(build string) error {
+// use notes that a campaign of some build runs in dir, and returns the directory in which it must work. An earlier summary goes, so that it never stands
+// for this part of the campaign.
+func (s *Start) use(dir, build string) (work string, _ error) {
 	if s == nil {
-		return nil
+		return dir, nil
 	}
 	s.hasRun = true
 	s.keeper.Tests(build)
-	if err := os.Remove(filepath.Join(s.dir, "summary.json")); !errors.Is(err, fs.ErrNotExist) {
-		return err
+	if err := os.Remove(filepath.Join(s.dir, "summary.json")); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", err
 	}
-	return nil
+	if s.isPrivate {
+		return s.moveToPrivate()
+	}
+	return dir, nil
 }
 
 // finish writes the summary, with the failures that are still open, and then removes the mark.
@@ -136,6 +144,11 @@ func (s *Start) finish(sum *Summary, shards ...*Summary) error {
 	}
 	if _, err := sum.write(shards...); err != nil || s == nil {
 		return err
+	}
+	if s.private != nil {
+		if err := s.publish(sum, shards); err != nil {
+			return fmt.Errorf("campaign: %w", err)
+		}
 	}
 	return s.keeper.Remove()
 }
@@ -151,7 +164,11 @@ func (s *Start) Dismiss() {
 // earlier result must not stand in for such a campaign. The error then says how to go on.
 func (s *Start) Close(interrupted bool) error {
 	switch {
-	case s == nil, s.hasRun:
+	case s == nil:
+		return nil
+	case s.private != nil:
+		return s.private.Close()
+	case s.hasRun:
 		return nil
 	case s.isDismissed && s.isNew:
 		return os.RemoveAll(s.dir)

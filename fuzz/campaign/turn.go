@@ -14,6 +14,9 @@ import (
 //
 // Invariant: only the waiting overlaps with other turns, because the other two steps need exclusive use of the drivers and the baseline.
 type Turn struct {
+	// published is [Start.published] of the combined campaign.
+	published string
+
 	queue *triage.Queue
 	// limit is when the engine's probes and episodes must have ended, and deadline when the campaign must. Both may be zero.
 	limit, deadline time.Time

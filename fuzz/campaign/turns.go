@@ -66,7 +66,7 @@ func RunInTurns(ctx context.Context, engines []string, turn TakeTurn, opts Optio
 	if err != nil {
 		return nil, err
 	}
-	if err := opts.Start.use(evidence.Build(&opts.Target)); err != nil {
+	if dir, err = opts.Start.use(dir, evidence.Build(&opts.Target)); err != nil {
 		return nil, err
 	}
 	out := newProgress(opts)
@@ -74,6 +74,7 @@ func RunInTurns(ctx context.Context, engines []string, turn TakeTurn, opts Optio
 	failed := takeTurns(ctx, all, opts, func(ctx context.Context, c *participant, d time.Duration) (*Summary, error) {
 		own := opts
 		own.Turn, own.Duration, own.Dir, own.Resume = c.turn, d, filepath.Join(dir, enginesDir, c.name), ""
+		own.Turn.published = opts.Start.published()
 		if c.last != nil {
 			own.Resume = filepath.Join(own.Dir, "latest")
 		}
