@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/observe/register"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // execute is the third phase of a fuzz command, after the flags are checked and the servers are open. It makes the engine, and runs the campaign.
@@ -27,6 +29,11 @@ func execute(ctx context.Context, r *opened, f Fuzzer) (_ *campaign.Summary, err
 	if env.Target != nil {
 		if opts.Untested, err = env.Without(s.Baseline.Lists(), s.Target); err != nil {
 			return nil, fmt.Errorf("fuzz %s: %w", f.Name, err)
+		}
+	}
+	for _, d := range []oracle.Driver{env.Oracle, env.Target} {
+		if d != nil && d.Identity().Unconfined != "" && !slices.Contains(opts.Untested, d.Identity().UnconfinedNote()) {
+			opts.Untested = append(opts.Untested, d.Identity().UnconfinedNote())
 		}
 	}
 	eng, unmade := r.newEngine(ctx, f, env)
