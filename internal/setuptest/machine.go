@@ -12,7 +12,7 @@ import (
 )
 
 // ofTests are the prefixes of the variables that control the tests themselves.
-var ofTests = []string{"SLOTDIFF_TEST_", "SLOTDIFF_REQUIRE_", "SLOTDIFF_LONG"}
+var ofTests = []string{"SLOTDIFF_TEST_", "SLOTDIFF_REQUIRE_", "SLOTDIFF_LONG", "SLOTDIFF_ALLOW_WRITE"}
 
 // ofCI are the variables of CI systems that slotdiff reads.
 var ofCI = append(ci.Variables(), "GITHUB_WORKSPACE")

@@ -46,7 +46,7 @@ func writeLegal(file string) error {
 var licenses = []struct{ name, sentence string }{
 	{"Apache-2.0", "Apache License Version 2.0"},
 	{"Apache-2.0", "Licensed under the Apache License, Version 2.0"},
-	{"MIT", "Permission is hereby granted, free of charge, to any person obtaining a copy"},
+	{"MIT", "is hereby granted, free of charge, to any person obtaining a copy"},
 	{"ISC", "Permission to use, copy, modify, and/or distribute this software for any purpose"},
 	{"MPL-2.0", "Mozilla Public License Version 2.0"},
 	{"BSD-3-Clause", "may be used to endorse or promote products derived from"},
