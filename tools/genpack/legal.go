@@ -49,7 +49,7 @@ var licenses = []struct{ name, sentence string }{
 	{"MIT", "is hereby granted, free of charge, to any person obtaining a copy"},
 	{"ISC", "Permission to use, copy, modify, and/or distribute this software for any purpose"},
 	{"MPL-2.0", "Mozilla Public License Version 2.0"},
-	{"BSD-3-Clause", "may be used to endorse or promote products derived from"},
+	{"BSD-3-Clause", "be used to endorse or promote products derived from"},
 	{"BSD-2-Clause", "Redistribution and use in source and binary forms"},
 }
 
