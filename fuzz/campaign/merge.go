@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/virtual/answers"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/scenario/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/fileutil"
@@ -131,13 +132,13 @@ func (s *Summary) addUpSightings(parts []*part) {
 	for _, g := range s.Findings {
 		tooFrequent[joinKey(g)] = g.Outcome() == outcome.Unconfirmed
 	}
-	hasManyWithheld := s.Withheld[outcome.Sighted] > outcome.MostSightings
+	hasManyWithheld := judge.TooOftenSighted(judge.Sightings(s.Withheld))
 	if hasManyWithheld {
-		s.Withheld = s.Withheld.Replaced(outcome.Sighted, outcome.Unconfirmed)
+		s.Withheld = judge.Unconfirm(s.Withheld)
 	}
 	for _, p := range parts {
 		if hasManyWithheld {
-			p.Withheld = p.Withheld.Replaced(outcome.Sighted, outcome.Unconfirmed)
+			p.Withheld = judge.Unconfirm(p.Withheld)
 		}
 		for _, g := range p.Findings {
 			if tooFrequent[joinKey(g)] && g.Outcome().Waits() {

@@ -125,7 +125,7 @@ func (g *Finding) Outcome() outcome.Outcome {
 		return outcome.Accepted
 	case g.Ruling == outcome.Rare && g.Count > 1:
 		return outcome.Unconfirmed
-	case g.Ruling == outcome.Sighted && g.Count > outcome.MostSightings && !g.ReferenceFailed:
+	case g.Ruling == outcome.Sighted && judge.TooOftenSighted(g.Count) && !g.ReferenceFailed:
 		return outcome.Unconfirmed
 	case g.Ruling != "" && g.Ruling != outcome.Unasked:
 		return g.Ruling

@@ -3,6 +3,7 @@ package evidence
 import (
 	"cmp"
 
+	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
@@ -21,14 +22,15 @@ func addUpSightings(shards []*shard) {
 	for _, cases := range byFailure {
 		sightings := 0
 		for _, c := range cases {
-			sightings += c.Outcomes.Steps[outcome.Sighted] + c.Outcomes.Facts[outcome.Sighted]
+			sightings += judge.Sightings(c.Outcomes.Steps, c.Outcomes.Facts)
 		}
-		if sightings <= outcome.MostSightings {
+		if !judge.TooOftenSighted(sightings) {
 			continue
 		}
 		for _, c := range cases {
 			c.Verdict = verdict.Unknown
-			c.Outcomes = c.Outcomes.Replaced(outcome.Sighted, outcome.Unconfirmed)
+			c.Outcomes.Steps = judge.Unconfirm(c.Outcomes.Steps)
+			c.Outcomes.Facts = judge.Unconfirm(c.Outcomes.Facts)
 		}
 	}
 }

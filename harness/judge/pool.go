@@ -47,7 +47,7 @@ func (t *Table) bySignature(p Policy, tally Tally, more Request) (Tally, Request
 // mayPassAsSighting reports whether a failure that hardly ever reproduces may pass. It may not if the reference's reruns mostly ended too early to say
 // anything, or if only the target keeps hitting the failure.
 func (t *Table) mayPassAsSighting() bool {
-	return !t.obstructed() && (t.Sightings <= outcome.MostSightings || t.Elsewhere)
+	return !t.obstructed() && (!TooOftenSighted(t.Sightings) || t.Elsewhere)
 }
 
 // worseOverAllInputs reports whether the target fails significantly more often than the reference, over the reruns of all inputs with this

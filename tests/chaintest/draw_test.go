@@ -34,7 +34,7 @@ type chain struct {
 	ListsDirs bool
 	// OtherSettings adds a later job to the merge, which has other settings, and in which the servers have no fault.
 	OtherSettings bool
-	// Loops is how many busy loops compete with the chain for the processors.
+	// Loops is how many busy loops compete for the processors with the job that has the fault.
 	Loops int
 }
 

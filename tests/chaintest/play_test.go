@@ -81,7 +81,6 @@ func play(t *testing.T, c chain, p programs) *user {
 	for name, word := range map[string]string{"a": "calm", "b": marker, "c": marker, "d": marker} {
 		setuptest.Write(t, u.path("cases", name+".case"), strings.ReplaceAll(caseText, "WORD", word))
 	}
-	defer u.addLoad()()
 	u.install(faulty.Fault{})
 	if c.Engine.needsTime || c.Stop.By == byTime {
 		u.pace = u.run([]string{"run", "cases/a.case", "--target", u.target.Spec(u.mock), "--oracle", "recorded", "--out", "pace"}, stop{}).took
@@ -93,7 +92,9 @@ func play(t *testing.T, c chain, p programs) *user {
 		s.isEarlier = true
 	}
 	u.install(c.Fault)
+	stopLoad := u.addLoad()
 	u.job(1, true)
+	stopLoad()
 	if c.OtherSettings {
 		u.install(faulty.Fault{})
 		u.servers = append(u.servers, "--without", "functions")
@@ -112,9 +113,12 @@ func play(t *testing.T, c chain, p programs) *user {
 	return u
 }
 
+// loadTime is how long the busy loops of a chain spin at most. They also slow down all other chains.
+const loadTime = 15 * time.Second
+
 // addLoad starts the chain's busy loops, which spin until stop is called.
 func (u *user) addLoad() (stop func()) {
-	ctx, cancel := context.WithCancel(u.t.Context())
+	ctx, cancel := context.WithTimeout(u.t.Context(), loadTime)
 	var loops sync.WaitGroup
 	for range u.Loops {
 		loop := exec.CommandContext(ctx, "sh", "-c", `while kill -0 "$PPID"; do :; done`)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
 )
@@ -35,7 +36,7 @@ func outcomes(b *bytes.Buffer) error {
 	}
 	fmt.Fprint(b, "\n## Why an outcome may pass\n\nWith a live reference, an excuse that only the target needs is not enough. "+
 		"Each outcome that can exit with 0 has one of these grounds.\n\n| ground | outcomes |\n|---|---|\n")
-	for _, g := range outcome.Grounds() {
+	for _, g := range judge.Grounds() {
 		var names []string
 		for _, o := range g.Outcomes {
 			names = append(names, "`"+string(o)+"`")

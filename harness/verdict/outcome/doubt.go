@@ -14,10 +14,6 @@ const (
 	mostRare = 5
 )
 
-// MostSightings is how often the target may show a failure that rarely reproduces, and still pass as [Sighted], in all shards together. Each
-// occurrence gives the reference dozens of reruns, so a race that both builds have would by then have shown on the reference too.
-const MostSightings = 2
-
 // Doubt says why a run of cases is inconclusive as a whole. It is empty if it is not.
 func (c Counts) Doubt(p Policy) string {
 	if p.ReferenceKind != refkind.OtherBuild {

@@ -90,19 +90,6 @@ func (c *Counts) Merge(other Counts) {
 	c.Facts.Merge(other.Facts)
 }
 
-// Replaced returns the counts with one outcome in the place of another.
-func (c Counts) Replaced(old, with Outcome) Counts {
-	return Counts{Steps: c.Steps.Replaced(old, with), Ends: c.Ends.Replaced(old, with), Facts: c.Facts.Replaced(old, with)}
-}
-
-// Replaced returns a copy of the tally with one outcome in the place of another.
-func (t Tally) Replaced(old, with Outcome) Tally {
-	out := maps.Clone(t)
-	delete(out, old)
-	out.Add(with, t[old])
-	return out
-}
-
 // Has reports whether anything has that outcome.
 func (c Counts) Has(o Outcome) bool { return c.Steps[o]+c.Ends[o]+c.Facts[o] > 0 }
 

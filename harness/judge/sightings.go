@@ -1,0 +1,31 @@
+package judge
+
+import "github.com/slotdiff/slotdiff/harness/verdict/outcome"
+
+// This file rules on the sightings of one failure in several shards, each of which has let it pass.
+
+// maxSightings is how often the target may show a failure that rarely reproduces, and still pass, in all shards together. Each occurrence gives the
+// reference dozens of reruns, so a race that both builds have would by then have shown on the reference too.
+const maxSightings = 2
+
+// Sightings counts the sightings in some tallies.
+func Sightings(tallies ...outcome.Tally) (n int) {
+	for _, t := range tallies {
+		n += t[outcome.Sighted]
+	}
+	return n
+}
+
+// TooOftenSighted reports whether a failure that the reference has never had is unconfirmed after so many sightings.
+func TooOftenSighted(sightings int) bool { return sightings > maxSightings }
+
+// Unconfirm returns a copy of a tally in which the sightings are unconfirmed.
+func Unconfirm(t outcome.Tally) (revised outcome.Tally) {
+	for o, n := range t {
+		if o == outcome.Sighted {
+			o = outcome.Unconfirmed
+		}
+		revised.Add(o, n)
+	}
+	return revised
+}
