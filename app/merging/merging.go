@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage/tracker"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/gate"
+	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
@@ -82,6 +83,7 @@ func (o Options) mergeRuns(rules *gate.Gate, found evidence.Found) error {
 	var problems error
 	opts := evidence.Options{
 		Dir: o.Output.Dir, Args: o.Args, Policy: o.Rules.Policy(), Render: report.HTML, Markdown: report.Markdown, Table: report.Compatibility,
+		PoolSightings: judge.PoolSightings,
 	}
 	dir, sum, err := evidence.Merge(found, opts, func(sum *evidence.Summary) {
 		sum.Unselected = selection.Unselected(sum)

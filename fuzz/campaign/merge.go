@@ -132,14 +132,15 @@ func (s *Summary) addUpSightings(parts []*part) {
 	for _, g := range s.Findings {
 		tooFrequent[joinKey(g)] = g.Outcome() == outcome.Unconfirmed
 	}
-	hasManyWithheld := judge.TooOftenSighted(judge.Sightings(s.Withheld))
-	if hasManyWithheld {
-		s.Withheld = judge.Unconfirm(s.Withheld)
-	}
+	var withheld []*outcome.Counts
 	for _, p := range parts {
-		if hasManyWithheld {
-			p.Withheld = judge.Unconfirm(p.Withheld)
-		}
+		withheld = append(withheld, &outcome.Counts{Steps: p.Withheld})
+	}
+	judge.PoolSightings(withheld)
+	s.Withheld = nil
+	for i, p := range parts {
+		p.Withheld = withheld[i].Steps
+		s.Withheld.Merge(p.Withheld)
 		for _, g := range p.Findings {
 			if tooFrequent[joinKey(g)] && g.Outcome().Waits() {
 				g.Ruling = outcome.Unconfirmed

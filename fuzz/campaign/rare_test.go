@@ -47,7 +47,6 @@ func TestSightingsAddUpAcrossShards(t *testing.T) {
 		var parts []*part
 		for range tc.shards {
 			parts = append(parts, &part{Summary: new(tc.each)})
-			joined.Withheld.Merge(tc.each.Withheld)
 		}
 		for _, g := range tc.each.Findings {
 			all := *g

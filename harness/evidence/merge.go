@@ -36,7 +36,7 @@ type caseKey struct {
 
 // Merge combines runs against one server: shards of one selection, or runs of different cases. If several with the same settings have a case,
 // the newest result counts, so a retried shard replaces its earlier attempt. A missing shard is reported in the summary and makes the exit code nonzero.
-// Results of another pipeline or build never count. Only the renderers, the directory, the clock and the policy of opts
+// Results of another pipeline or build never count. Only the renderers, the directory, the clock, the policy and PoolSightings of opts
 // are used. What a shard's policy sets holds for all. extra may alter the summary before it is written.
 func Merge(found Found, opts Options, extra func(*Summary)) (dir string, s *Summary, err error) {
 	all, err := readShards(found)
@@ -67,7 +67,9 @@ func merge(all []*shard, opts Options, extra func(*Summary)) (dir string, s *Sum
 	if err != nil {
 		return "", nil, fmt.Errorf("merge: %w", err)
 	}
-	addUpSightings(shards)
+	if opts.PoolSightings != nil {
+		addUpSightings(shards, opts.PoolSightings)
+	}
 	newest := shards[0]
 	opts.Command, opts.Seed = newest.Command, 0
 	opts.Target, opts.Recorded = newest.Target, strings.TrimPrefix(newest.Witness, "recorded ")

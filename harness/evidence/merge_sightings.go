@@ -3,14 +3,13 @@ package evidence
 import (
 	"cmp"
 
-	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 )
 
-// addUpSightings makes a failure unconfirmed if each shard has let it pass as a sighting, but together they have met it too often. Withheld failures
+// addUpSightings gives the results of each failure that shards have let pass as a sighting to pool, which is [Options].PoolSightings. Withheld failures
 // cannot be told apart, so they count as one.
-func addUpSightings(shards []*shard) {
+func addUpSightings(shards []*shard, pool func([]*outcome.Counts) bool) {
 	byFailure := map[string][]*CaseEntry{}
 	for _, sh := range shards {
 		for i := range sh.counted {
@@ -20,17 +19,14 @@ func addUpSightings(shards []*shard) {
 		}
 	}
 	for _, cases := range byFailure {
-		sightings := 0
+		var counts []*outcome.Counts
 		for _, c := range cases {
-			sightings += judge.Sightings(c.Outcomes.Steps, c.Outcomes.Facts)
+			counts = append(counts, &c.Outcomes)
 		}
-		if !judge.TooOftenSighted(sightings) {
-			continue
-		}
-		for _, c := range cases {
-			c.Verdict = verdict.Unknown
-			c.Outcomes.Steps = judge.Unconfirm(c.Outcomes.Steps)
-			c.Outcomes.Facts = judge.Unconfirm(c.Outcomes.Facts)
+		if pool(counts) {
+			for _, c := range cases {
+				c.Verdict = verdict.Unknown
+			}
 		}
 	}
 }

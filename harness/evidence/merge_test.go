@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slotdiff/slotdiff/harness/judge"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/outcome"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
@@ -39,7 +40,8 @@ func shardDir(t *testing.T, started time.Time, shard string, change func(*Summar
 func merged(t *testing.T, dirs ...string) (string, *Summary) {
 	t.Helper()
 	page := func(s *Summary) ([]byte, error) { return []byte(s.RunID), nil }
-	dir, s, err := Merge(Found{Finished: dirs}, Options{Dir: t.TempDir(), Render: page, Markdown: page, Now: func() time.Time { return at.Add(time.Hour) }}, func(*Summary) {})
+	opts := Options{Dir: t.TempDir(), Render: page, Markdown: page, PoolSightings: judge.PoolSightings, Now: func() time.Time { return at.Add(time.Hour) }}
+	dir, s, err := Merge(Found{Finished: dirs}, opts, func(*Summary) {})
 	if err != nil {
 		t.Fatal(err)
 	}

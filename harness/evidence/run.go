@@ -66,6 +66,9 @@ type Options struct {
 	Seed               uint64
 	// Policy says what fails the run.
 	Policy outcome.Policy
+	// PoolSightings is the judge's ruling on one failure that several shards have sighted. It revises their counts, and reports whether the failure
+	// is now unconfirmed. Only [Merge] needs it.
+	PoolSightings func([]*outcome.Counts) bool
 	// BuiltIn is set if the cases are embedded in the tool, so messages must not name their files.
 	BuiltIn bool
 	// Render makes report.html from the summary. If it is nil, there is no report.
