@@ -28,9 +28,9 @@ func TestFullDiskBlamesNoServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	const (
-		fill = `cat /dev/zero >"$TMPDIR/fill" 2>/dev/null; `
+		fill = `cat /dev/zero >"$DISK/fill" 2>/dev/null; `
 		// Reruns go on side by side, so one of them would see the disk that another has filled.
-		fillOnce  = `mkdir "$ONCE" 2>/dev/null && { ` + fill + `rm "$TMPDIR/fill"; }; `
+		fillOnce  = `mkdir "$ONCE" 2>/dev/null && { ` + fill + `rm "$DISK/fill"; }; `
 		complain  = `echo 'Write error while saving DB: No space left on device'; `
 		crashes   = "node a\n----\nok\n\na DEBUG SEGFAULT\n----\n+OK\n"
 		injected  = "node a\n----\nok\n\na disk full at=1\n----\nok\n\na DEBUG SEGFAULT\n----\n+OK\n"
@@ -44,7 +44,7 @@ func TestFullDiskBlamesNoServer(t *testing.T) {
 	}{
 		"room":                     {smallDisk, crashes, "", 1},
 		"full":                     {smallDisk, crashes, fill, 3},
-		"no inodes":                {largeDisk, crashes, `for i in $(seq 200); do true >"$TMPDIR/$i"; done 2>/dev/null; `, 3},
+		"no inodes":                {largeDisk, crashes, `for i in $(seq 200); do true >"$DISK/$i"; done 2>/dev/null; `, 3},
 		"too small for its file":   {smallDisk, crashes, complain, 3},
 		"complaint despite room":   {largeDisk, crashes, complain, 1},
 		"full and freed":           {smallDisk, crashes, fillOnce, 1},
@@ -78,7 +78,7 @@ func TestFullDiskBlamesNoServer(t *testing.T) {
 		if code, out := w.run(t, "sh", "slotdiff "+night+" --target cmd:./server"); code != 3 {
 			t.Fatalf("exit code %d, want 3:\n%s", code, out)
 		}
-		code, out := w.run(t, "sh", `rm "$TMPDIR/fill"; slotdiff `+night+" --target cmd:./server --resume artifacts/fuzz/*-swarm")
+		code, out := w.run(t, "sh", `rm "$DISK/fill"; slotdiff `+night+" --target cmd:./server --resume artifacts/fuzz/*-swarm")
 		if code != 1 || !strings.Contains(out, "1 new") {
 			t.Errorf("exit code %d, want 1 and a new bug:\n%s", code, out)
 		}
@@ -93,11 +93,12 @@ func TestFullDiskBlamesNoServer(t *testing.T) {
 	})
 }
 
-// crashingOn returns a workspace whose TMPDIR is a new disk, with a trace that crashes its server. The server then runs onExit, for which $ONCE is
+// crashingOn returns a workspace whose TMPDIR is a new disk, $DISK, with a trace that crashes its server. The server then runs onExit, for which $ONCE is
 // a path that does not exist yet.
 func crashingOn(t *testing.T, disk, onExit string) *workspace {
 	t.Helper()
-	w := plainWorkspace(t, "TMPDIR="+mountDisk(t, disk), "ONCE="+filepath.Join(t.TempDir(), "once"))
+	dir := mountDisk(t, disk)
+	w := plainWorkspace(t, "TMPDIR="+dir, "DISK="+dir, "ONCE="+filepath.Join(t.TempDir(), "once"))
 	w.write(t, "a.trace", "swarm 1\nnodes master\nmaster/c1 do DEBUG SEGFAULT\n")
 	w.write(t, "server", "#!/bin/sh\nslotnode \"$@\" && exit\n"+onExit+"kill -SEGV $$\n")
 	return w
