@@ -7,7 +7,8 @@
 //
 //   - The replication stream also has most side effects that Redis's replicas miss, such as a new stream consumer that got no entry.
 //   - If a master sends a write that the node does not support, or SYNC, PSYNC, MONITOR, CLIENT TRACKING or a blocking command, the replica
-//     asks for a full synchronization. An append-only file with such a command is refused.
+//     asks for a full synchronization. An append-only file with such a command is refused, and so is one with a payload or a size that
+//     the node cannot take.
 //   - A replica that has fallen back to SYNC has no replication id, so that nothing resumes at a wrong offset.
 //   - With repl-diskless-sync no, the RDB file is still written straight to the socket if the replica supports that. Replicas that have
 //     waited together get a transfer each, and repl-diskless-load keeps the old keys until the new ones are loaded.
@@ -24,7 +25,7 @@
 //   - used_memory includes garbage. Below 32 MB it does so only up to maxmemory, and with at most 500 keys it is the sum of the keys,
 //     the clients' input, and what else the last collection found. INFO never collects garbage.
 //   - After COPY, a list, a small collection or a string of 1 KB or more counts toward maxmemory only once, until either key is changed.
-//   - For client-output-buffer-limit, replies count in full. Redis does not count strings of 16 KB or more that it sends without copying.
+//   - For client-output-buffer-limit, replies count in full. Redis 8.6.3 does not count strings of 16 KB or more that it sends without copying.
 //   - A random sample with a count below -16,777,216 is refused, and so is a string, LCS table or sample above 1 GB and a quarter of the
 //     machine's memory.
 //   - Like Redis, the node exits if it runs out of memory, and on DEBUG PANIC, SEGFAULT, ASSERT and OOM.
@@ -34,7 +35,7 @@
 //   - The node refuses tls-port, tls-cluster, tls-replication and a locale-collate other than byte order. With syslog-enabled, lines also
 //     go to its own log.
 //   - The default of bind is "127.0.0.1 -::1". As in Redis, CONFIG SET bind does not move the bus port.
-//   - For unixsocket, it replaces an old socket, but no other file.
+//   - For unixsocket, it replaces a socket on which nobody listens, but no other file.
 //   - After CONFIG SET port, it keeps announcing the bus port on which it listens.
 //   - It refuses DEBUG DICT-RESIZING 0, REPLY-COPY-AVOIDANCE 1 and ALLOCSIZE-SLOTS-ASSERT 1, and lists no module.
 //   - INFO shows 0 for forks, copy-on-write, defragmentation, I/O threads and Lua's heap. Only INFO keysizes has the memory histograms, and

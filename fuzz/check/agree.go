@@ -56,7 +56,7 @@ func Agree(all []Node, members int, epochs bool) *record.Violation {
 		}
 		served = served.Union(&v.Self.Slots)
 	}
-	// Redis has a harmless race that chains replicas. It is checked after the outages, so that it is never reported instead of one.
+	// Redis 8.6 has a race that chains replicas. It is checked after the outages, so that it is never reported instead of one.
 	switch full := slot.Full(); {
 	case served != full && orphan != nil:
 		return fails("a dead master is not replaced", "%s still follows it, and no running master claims %s", orphan.Name, full.Minus(&served))

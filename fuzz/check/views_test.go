@@ -71,7 +71,7 @@ func TestAgree(t *testing.T) {
 	}
 }
 
-// An outage never has the name of the harmless race that chains replicas.
+// An outage never has the name of the race that chains replicas.
 func TestDeadMasterHasItsOwnCause(t *testing.T) {
 	running := func(text string) []Node {
 		return []Node{{"b", viewOf("b", text)}, {"c", viewOf("c", text)}}

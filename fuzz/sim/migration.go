@@ -77,6 +77,7 @@ func (n migrationNode) Master(id bus.ID) bool        { return n.core.KnowsMaster
 func (n migrationNode) Knows(id bus.ID) bool         { return n.core.Knows(id) }
 func (n migrationNode) Addr(id bus.ID) (string, int) { return n.core.ClientAddr(id) }
 func (n migrationNode) Tracked() bool                { return false }
+func (n migrationNode) DiskFails() bool              { return false }
 func (n migrationNode) Paused() bool                 { return n.writesPaused() }
 func (n migrationNode) Written(asm.Client) (taken, waiting int64) {
 	if n.sim.full {

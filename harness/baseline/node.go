@@ -31,17 +31,21 @@ func lacksOfNode() (*Differences, error) {
 }
 
 // differencesOfNode returns the list of differences that the table of bugs declares for the bundled node, where the node does not copy a bug of
-// Redis. It leaves out the bugs that the reference is known not to have.
+// Redis. Where the reference is known not to have a bug, it lists what the node lacks of the fix instead.
 func differencesOfNode(reference oracle.Identity) *Differences {
 	list := &Differences{File: bugs.File}
 	if reference.Product == bundledProduct {
 		return list
 	}
 	for _, bug := range bugs.All() {
-		if len(bug.Differs) == 0 || bug.FixedIn(reference) {
+		text := entriesOf(bug)
+		if bug.FixedIn(reference) {
+			text = entriesAgainstFix(bug)
+		}
+		if text == nil {
 			continue
 		}
-		row, err := Read(bugs.File, entriesOf(bug))
+		row, err := Read(bugs.File, text)
 		if err != nil {
 			panic(fmt.Errorf("bug %s: %w", bug.Name, err)) // the table is embedded, and a test reads it
 		}
@@ -67,6 +71,14 @@ func entriesOf(bug *bugs.Bug) (text []byte) {
 			}
 			text = fmt.Appendf(text, "ok %s | %s | %s: the node %s\n%s\n", place, cause, bug.Name, bug.Node, listing)
 		}
+	}
+	return text
+}
+
+// entriesAgainstFix is entriesOf for a reference that has fixed the bug.
+func entriesAgainstFix(bug *bugs.Bug) (text []byte) {
+	for _, cause := range bug.Behind {
+		text = fmt.Appendf(text, "ok | %s | %s: the node %s\n", cause, bug.Name, bug.Node)
 	}
 	return text
 }

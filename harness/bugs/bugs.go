@@ -45,6 +45,7 @@ type Bug struct {
 	Node     string
 	Differs  []string
 	Also     []string
+	Behind   []string
 
 	Line int `yaml:"-"` // in the file
 }

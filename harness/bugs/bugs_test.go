@@ -28,6 +28,7 @@ func TestParseErrors(t *testing.T) {
 		row + "  color: x\n":                            "line 6: field color not found",
 		row + "  differs: [c]\n":                        "f:1: x: differs needs a case",
 		row + "  also: [case=fuzz]\n":                   "f:1: x: also needs differs",
+		row + "  behind: [c]\n":                         "f:1: x: behind needs a release with the fix",
 		row + "-\n":                                     "f:6: the row is empty",
 		strings.Replace(row, "crash", "slow", 1):        `f:1: x: effect "slow"`,
 		strings.Replace(row, "redis-8.6.3", "8.6.3", 1): `f:1: x: release "8.6.3"`,

@@ -19,8 +19,8 @@ type detector struct {
 	// match some safe input. A fuzzer does not send what they match.
 	command func(argv [][]byte) bool
 	steps   func(steps []*scenario.Step) bool
-	// cell is the same for the cells of the matrix, by their command and situation.
-	cell func(command, situation string) bool
+	// cell is the same for the cells of the matrix, by their call and situation. It alone is enough for a bug that the bundled node shares.
+	cell func(argv [][]byte, situation string) bool
 	// unreplicated reports whether a command can have an effect that replicas miss. It matters only where a replica is read.
 	unreplicated func(argv [][]byte) bool
 	// simulated is set if the predicate needs the state of a node, so that a simulation of the input names the bug.
@@ -37,10 +37,10 @@ var detectors = map[string]detector{
 	"auth-behind-unwritten-reply":      {steps: queues(`AUTH|HELLO .* AUTH`, ``)},
 	"set-get-hash-ill-formed":          {command: getsWithMalformedDigest},
 	"msetex-in-a-script":               {command: func(argv [][]byte) bool { return is(argv[0], "EVAL") && index(argv, "MSETEX") > 0 }},
-	"msetex-is-not-routed":             {cell: func(command, _ string) bool { return command == "MSETEX" }},
-	"script-keeps-cross-slot-mark":     {cell: func(_, situation string) bool { return strings.HasPrefix(situation, "two-slots+script") }},
+	"msetex-is-not-routed":             {cell: func(argv [][]byte, _ string) bool { return is(argv[0], "MSETEX") }},
+	"script-keeps-cross-slot-mark":     {cell: func(_ [][]byte, situation string) bool { return strings.HasPrefix(situation, "two-slots+script") }},
 	"subcommand-by-full-name":          {command: func(argv [][]byte) bool { return bytes.ContainsRune(argv[0], '|') }},
-	"pfmerge-without-sources":          {command: func(argv [][]byte) bool { return len(argv) == 2 && is(argv[0], "PFMERGE") }},
+	"pfmerge-without-sources":          {command: func(argv [][]byte) bool { return len(callOf(argv, "PFMERGE")) == 2 }},
 	"lset-index-wraps":                 {command: wrapsListIndex},
 	"offset-of-another-shard":          {steps: changesMaster},
 	LateHandoffKeepsKeys:               {steps: inOrder(shortHandoff, `SYNCSLOTS SYNC|MIGRATION IMPORT`, `\bslots=|CLUSTER (SLOTS|NODES|SHARDS)|DBSIZE`)},
@@ -70,6 +70,26 @@ var detectors = map[string]detector{
 	ShardsWithoutShardIDs:              {shows: lazyre.New(`assertion .*slot_info_pairs_count`)},
 	"spublish-without-shard-ids":       {shows: lazyre.New(`assertion cluster_legacy\.c nodes(_for_slot)? != NULL`)},
 
+	"deleted-user-becomes-default":    {steps: queues(`ACL (DELUSER|LOAD)`, `AUTH`)},
+	"exec-ignores-lost-keys":          {steps: changesUserBeforeExec},
+	"consumer-named-streams":          {command: hidesStreams},
+	"broadcast-names-forbidden-keys":  {steps: both(inOrder(`TRACKING .*BCAST`), inOrder(`ACL (SETUSER|LOAD)|aclfile|\buser=`))},
+	"subscription-outlives-its-user":  {steps: inOrder(`SUBSCRIBE `, `\bAUTH `, `ACL (DELUSER|SETUSER|LOAD)`)},
+	"restore-expiry-overflows":        {command: overflowsRestoredTime},
+	"bitfield-offset-wraps":           {command: wrapsBitOffset},
+	"msetex-with-two-times-is-lost":   {steps: inOrder(logs, `MSETEX .* [EP]X .* [EP]X `, loadsLog), unreplicated: repeatsRelativeTime},
+	"msetex-is-not-migrated":          {steps: inOrder(`MIGRATION IMPORT|SYNCSLOTS SYNC`, `\bMSETEX `)},
+	"import-skips-a-failed-command":   {steps: importsDoubtfulCommand},
+	"import-without-a-disk":           {steps: both(inOrder(` disk (full|unwritable)`), inOrder(`MIGRATION IMPORT`))},
+	"reload-loses-to-a-save":          {steps: inOrder(`\bBGSAVE\b`, `DEBUG RELOAD`)},
+	"shared-pending-entry":            {command: restoresSharedEntry},
+	"sort-wakes-no-client":            {steps: inOrder(`send B(LPOP|RPOP|LMOVE|LMPOP|RPOPLPUSH) `, `SORT .* STORE `)},
+	"line-end-in-a-shebang":           {command: quotesLineEndInShebang},
+	"announce-ip-refuses-a-host-name": {steps: announcesName},
+	"bus-cannot-be-protected":         {command: namesBusProtection},
+	"set-takes-two-conditions":        {cell: setsUnderTwoConditions},
+	"xdelex-keeps-a-missing-entry":    {cell: func(argv [][]byte, _ string) bool { return is(argv[0], "XDELEX") && index(argv, "ACKED") > 0 }},
+
 	EmptyConsumerIsNotReplicated:        {unreplicated: func(argv [][]byte) bool { return is(argv[0], "XREADGROUP", "XCLAIM", "XAUTOCLAIM") }},
 	"redelivery-is-not-replicated":      {unreplicated: readsPending},
 	"sort-ties-differ-on-a-replica":     {unreplicated: storesTies},
@@ -78,10 +98,11 @@ var detectors = map[string]detector{
 	"failed-bitfield-is-not-replicated": {unreplicated: func(argv [][]byte) bool { return is(argv[0], "BITFIELD") && index(argv, "FAIL") > 0 }},
 
 	// A check of a running cluster names these itself.
-	ReplicaOfAReplica: {}, VoteBeforeSave: {}, FailsANodeAlone: {},
+	VoteBeforeSave: {}, FailsANodeAlone: {},
 	// fuzz/hazard/avoided recognizes the inputs of these.
 	EpochOfAnotherNode: {simulated: true}, ReplicaKeepsOldAddress: {simulated: true}, LostAddressStaysLost: {simulated: true},
 	ConfigEpochDecreases: {simulated: true}, LateVoteCounts: {simulated: true}, WinnerVotesAgain: {simulated: true},
+	ReplicaOfAReplica: {simulated: true}, StalePacketDemotesAMaster: {simulated: true},
 
 	"reset-is-replayed":       {shows: lazyre.New(`^a node fails on cluster\|reset from its append-only file`)},
 	"slot-import-is-replayed": {shows: lazyre.New(`^a node fails on cluster\|syncslots from its append-only file`)},
@@ -107,10 +128,11 @@ const (
 	LostAddressStaysLost     = "lost-address-stays-lost"
 )
 
-// The bugs of elections that a simulation names.
+// The bugs of elections and failovers that a simulation names.
 const (
-	LateVoteCounts   = "late-vote-counts"
-	WinnerVotesAgain = "winner-votes-again"
+	StalePacketDemotesAMaster = "stale-packet-demotes-a-master"
+	LateVoteCounts            = "late-vote-counts"
+	WinnerVotesAgain          = "winner-votes-again"
 )
 
 // IsSimulated reports whether it takes a simulation to recognize the inputs of the bug with a name.
@@ -170,9 +192,9 @@ func (ds Detectors) Command(argv [][]byte) string {
 	return ds.first(func(d *namedDetector) bool { return len(argv) > 0 && d.command != nil && d.command(argv) })
 }
 
-// Cell returns the bug that the calls of a command can trigger in a situation of the matrix.
-func (ds Detectors) Cell(command, situation string) string {
-	return ds.first(func(d *namedDetector) bool { return d.cell != nil && d.cell(command, situation) })
+// Cell returns the bug that a call can trigger in a situation of the matrix.
+func (ds Detectors) Cell(argv [][]byte, situation string) string {
+	return ds.first(func(d *namedDetector) bool { return len(argv) > 0 && d.cell != nil && d.cell(argv, situation) })
 }
 
 // Case returns the bug that the commands of a case can trigger.
@@ -359,14 +381,6 @@ func repliesInStream(steps []*scenario.Step) bool {
 		}
 	}
 	return false
-}
-
-// storesTwice reports whether SORT or GEORADIUS repeats the word that names its destination.
-func storesTwice(argv [][]byte) bool {
-	twice := func(word string) bool {
-		return len(slices.DeleteFunc(slices.Clone(argv), func(arg []byte) bool { return !is(arg, word) })) > 1
-	}
-	return is(argv[0], "SORT", "GEORADIUS", "GEORADIUSBYMEMBER") && (twice("STORE") || twice("STOREDIST"))
 }
 
 // laterPrefixesOverlap reports whether CLIENT TRACKING has two prefixes that overlap, neither of which is its first.

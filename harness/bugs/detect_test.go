@@ -36,7 +36,15 @@ func TestCase(t *testing.T) {
 	const main, snapshot, stream = "a/m SYNC => " + MainChannel, "a/r RDBCHANNEL => " + RDBChannel, "p/r answer " + RDBChannel
 	for want, cases := range map[string][]string{
 		"set-get-hash-ill-formed":          {"a SET k w IFDEQ x GET", "a send set k w get ifdne 0123456789abcdef0"},
-		"pfmerge-without-sources":          {"a PFMERGE k"},
+		"pfmerge-without-sources":          {"a PFMERGE k", "a COMMAND GETKEYS PFMERGE k"},
+		"consumer-named-streams":           {"a XREADGROUP NOACK GROUP g STREAMS STREAMS k >", "a XREAD STREAMS k l 0", "a COMMAND GETKEYS XREAD x STREAMS k 0"},
+		"store-twice":                      {"a GEORADIUS k 1 2 3 m STORE a STOREDIST b", "a SORT k STORE BY STORE d"},
+		"restore-expiry-overflows":         {"a RESTORE k 9223372036854775807 payload"},
+		"bitfield-offset-wraps":            {`a BITFIELD_RO k GET u8 "#2305843009213693952"`},
+		"exec-ignores-lost-keys":           {"a/u MULTI; a ACL SETUSER u resetkeys; a/u EXEC"},
+		"announce-ip-refuses-a-host-name":  {"a CONFIG SET cluster-announce-ip localhost"},
+		"bus-cannot-be-protected":          {"a CONFIG GET cluster-*"},
+		"import-skips-a-failed-command":    {stream + "; p/r send LPUSH k v"},
 		"hsetex-field-twice":               {"a HSETEX k PX 100000000 FIELDS 2 f 1 f 2", "a HSETEX k FIELDS 2 f 1 f 2 EX 9"},
 		"hexpire-count-overflows":          {"a HEXPIRE k 60 FIELDS 2147483647 f", "a HPEXPIREAT k 60 NX FIELDS 2147483642 f"},
 		"subcommand-by-full-name":          {`a "cluster|keyslot" MAX k`},
@@ -46,6 +54,9 @@ func TestCase(t *testing.T) {
 		"reply-in-stream":                  {stream + "; p/r answer +OK", stream + `; p/r answer "-ERR no"`},
 		"overlapping-prefixes-reply-twice": {"a CLIENT TRACKING ON BCAST PREFIX x PREFIX ab PREFIX a"},
 		"": {
+			"a XREADGROUP GROUP g STREAMS STREAMS k >", "a XREAD COUNT 1 STREAMS STREAMS 0", "a SET PFMERGE v", "a SORT k STORE d",
+			"a RESTORE k 9223372036854775807 payload ABSTTL", `a BITFIELD k GET u8 "#4294967296"`, "a/u MULTI; a/u EXEC; a ACL SETUSER u off",
+			"a CONFIG SET cluster-announce-ip ::1", "a CONFIG GET cluster-announce-*", stream + "; p/r send SET k v",
 			"a CLIENT TRACKING ON BCAST PREFIX a PREFIX ab PREFIX x", "a CLIENT TRACKING ON BCAST PREFIX x PREFIX a PREFIX b",
 			"node a cluster-port=7000; a CONFIG SET port 7001", "a CONFIG SET tls-port 7001", "a DEBUG RELOAD; a DEBUG LOADAOF",
 			"a/s send EVAL x 0; a/s recv; b CLUSTER FAILOVER", "a/s send EVAL x 0; b CLUSTER FAILOVER FORCE",

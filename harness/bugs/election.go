@@ -51,14 +51,24 @@ var (
 	// givesOffset matches a scripted master's answer to PSYNC.
 	givesOffset = inOrder(`answer .*\+(FULLRESYNC|CONTINUE)`)
 	// startsStream matches a command after which a master counts an offset.
-	startsStream = lazyre.New(`^(PSYNC|SYNC|CLUSTER MIGRATION IMPORT)\b`)
+	startsStream      = lazyre.New(`^(PSYNC|SYNC|CLUSTER MIGRATION IMPORT)\b`)
+	standsWithAnyData = inOrder(`validity-factor[ =]"?0\b`)
+	changesRole       = inOrder(`CLUSTER (REPLICATE|MIGRATION IMPORT|SETSLOT|SYNCSLOTS SYNC)|\bslots=`)
 	// takesOver matches a step by which a puppet or a node may replace a master.
 	takesOver = lazyre.New(`^(SET .*\bROLE=MASTER|CLUSTER FAILOVER)\b`)
 )
 
+func isStreamStart(st *scenario.Step) bool {
+	return startsStream.MatchString(strings.ToUpper(strings.TrimPrefix(wordsOf(st), "send ")))
+}
+
 // changesMaster reports whether CLUSTER REPLICATE gives a replica another master. The master in a nodes.conf is a puppet, so it counts only
 // if it sends data. A master that has been replaced counts if it had a stream, and so an offset.
+// Any master with a stream counts if replicas may stand for election however old their data is.
 func changesMaster(steps []*scenario.Step) bool {
+	if standsWithAnyData(steps) && changesRole(steps) && slices.ContainsFunc(steps, isStreamStart) {
+		return true
+	}
 	masters := map[string]string{}
 	hasStream := map[string]bool{}
 	for _, st := range steps {

@@ -58,6 +58,8 @@ func (b *Bug) check(earlier []*Bug) error {
 		return fmt.Errorf("%s: input, what and in are required", b.Name)
 	case len(b.Differs) > 0 && (b.Case == "" || !b.NodeDiffers()):
 		return fmt.Errorf("%s: differs needs a case, and a node that does not do the same", b.Name)
+	case len(b.Behind) > 0 && (len(b.Fixed) == 0 || b.NodeDiffers()):
+		return fmt.Errorf("%s: behind needs a release with the fix, and a node that does the same", b.Name)
 	case len(b.Also) > 0 && len(b.Differs) == 0:
 		return fmt.Errorf("%s: also needs differs", b.Name)
 	}

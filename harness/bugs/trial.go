@@ -18,6 +18,8 @@ var trials = map[string]struct {
 	"hexpire-count-overflows":      {[]string{"a HEXPIRE k 60 FIELDS 2147483647 f"}, "-"},
 	"auth-behind-unwritten-reply":  {[]string{"a send PING\nAUTH nobody x\nPING", "a recv count=2 within=5s"}, "-"},
 	"pfmerge-without-sources":      {[]string{"a MULTI", "a PFMERGE a", "a SET b 1", "a EXEC"}, "-"},
+	"consumer-named-streams":       {[]string{"a COMMAND GETKEYS XREAD STREAMS a b 0"}, "-"},
+	"store-twice":                  {[]string{"a COMMAND GETKEYS GEORADIUS a 1 2 3 m STORE b STORE c"}, `  "c"`},
 	"client-kill-in-a-transaction": {[]string{"a/s SSUBSCRIBE a", "a MULTI", "a GET b", "a CLIENT KILL TYPE pubsub", "a EXEC"}, "  :1"},
 	"msetex-is-not-routed":         {[]string{"a MSETEX 2 a 1 b 2"}, "-"},
 	"msetex-in-a-script":           {[]string{inScript + "MSETEX 2 a 1 b 2"}, "-"},

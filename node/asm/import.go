@@ -302,6 +302,14 @@ func (m *Manager) lost(t *Task, ch Channel, why string) {
 	}
 }
 
+// Rejected reports that a command of the source has failed here. The attempt fails, because its data is incomplete, and the source keeps the slots.
+func (m *Manager) Rejected(now int64, why string) {
+	m.now = now
+	if t := m.task; t != nil && t.Import {
+		m.failTask(t, "%s", why)
+	}
+}
+
 // SnapshotEnded handles CLUSTER SYNCSLOTS SNAPSHOT-EOF from the source: all keys have arrived. It returns false if that is unexpected, and
 // the connection must then be closed. Mirrors clusterSyncSlotsSnapshotEOF.
 func (m *Manager) SnapshotEnded(now int64) bool {
@@ -444,7 +452,7 @@ func (m *Manager) tickImport(t *Task) {
 	s, timeout := &t.importing, m.node.Settings().Timeout
 	second := m.ticks%cronsPerSecond == 0
 	switch {
-	case t.State == Failed && second:
+	case t.State == Failed && second && !m.node.DiskFails(): // the first write would fail again
 		t.reset()
 		t.Retries++
 		m.start(t)

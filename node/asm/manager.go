@@ -29,6 +29,8 @@ type Node interface {
 	Tracked() bool
 	// Paused reports whether writes are paused, for any reason.
 	Paused() bool
+	// DiskFails reports whether writes are refused because they cannot be saved.
+	DiskFails() bool
 	// Written returns how many bytes written to a client have been sent, and how many are still queued.
 	Written(c Client) (taken, waiting int64)
 	Settings() Settings

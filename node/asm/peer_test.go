@@ -50,6 +50,7 @@ func (n *fakeNode) Addr(bus.ID) (string, int)             { return "127.0.0.1", 
 func (n *fakeNode) Keys(*slot.Set) int                    { return n.keys }
 func (n *fakeNode) Tracked() bool                         { return n.tracked }
 func (n *fakeNode) Paused() bool                          { return n.paused }
+func (n *fakeNode) DiskFails() bool                       { return false }
 func (n *fakeNode) Written(Client) (taken, waiting int64) { return n.taken, n.waiting }
 func (n *fakeNode) Settings() Settings                    { return n.set }
 

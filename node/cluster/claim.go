@@ -71,17 +71,13 @@ func (n *Node) updateSlotsConfig(p *peer, epoch uint64, claimed *slot.Set) {
 	if !lost.Empty() {
 		n.ready.Data = append(n.ready.Data, SlotsLost{Slots: lost})
 	}
-	const become = todoSave | todoUpdateState | todoSync | todoBroadcastPong
 	switch {
 	case wonOurs > 0 && current.numSlots == 0 && (n.set.AllowReplicaMigration || claimed.Len() == wonOurs):
 		n.logf(LevelNotice, "Configuration change detected. Reconfiguring myself as a replica of %s", p.name())
 		n.becomeReplicaOf(p)
-		n.later(become)
+		n.later(todoSave | todoUpdateState | todoSync | todoBroadcastPong)
 	case n.myself.master != nil && n.myself.master.master != nil && n.myself.master.master != n.myself:
-		top := n.myself.master.master
-		n.logf(LevelNotice, "I'm a sub-replica! Reconfiguring myself as a replica of grandmaster %s", top.name())
-		n.becomeReplicaOf(top)
-		n.later(become)
+		n.followGrandmaster(n.myself.master.master)
 	case !lost.Empty():
 		n.ready.Data = append(n.ready.Data, DropKeys{Slots: lost})
 	}

@@ -163,6 +163,9 @@ func (n *Node) foresee(l *link, sender *peer, pkt *bus.Packet) (found UnsafeSet)
 		found.add(UnsafeAddress)
 	}
 	n.foreseeRole(sender, pkt, &found)
+	if n.isStaleDemotion(sender, pkt) {
+		return found // the rest is not read
+	}
 	n.foreseeGossip(l, speaker, pkt.Type, body, &found)
 	n.foreseeExtensions(speaker, body, &found)
 	return found

@@ -213,7 +213,12 @@ func (n *Node) handlePing(l *link, sender *peer, pkt *bus.Packet, body *bus.Ping
 	if sender == nil {
 		return
 	}
+	if n.isStaleDemotion(sender, pkt) {
+		n.ignoreStaleDemotion(sender, pkt)
+		return
+	}
 	n.learnRole(sender, pkt)
+	n.leaveDemotedMaster()
 	n.learnSlots(sender, pkt)
 	if n.myself.isMaster() && sender.isMaster() && pkt.ConfigEpoch == n.myself.configEpoch {
 		n.handleEpochCollision(sender)
@@ -275,6 +280,25 @@ func (n *Node) learnRole(sender *peer, pkt *bus.Packet) {
 	}
 }
 
+// isStaleDemotion reports whether a master says that it replicates a node of its own shard, at a config epoch below the one that it is known to have.
+// The packet is then from before the sender's promotion.
+func (n *Node) isStaleDemotion(sender *peer, pkt *bus.Packet) bool {
+	if sender == n.myself || !sender.isMaster() || sender.configEpoch <= pkt.ConfigEpoch {
+		return false
+	}
+	master := n.lookup(pkt.ReplicaOf)
+	return master != nil && master != sender && master.shardID == sender.shardID
+}
+
+// ignoreStaleDemotion logs a packet of which nothing more is read. Redis 8.6 makes the sender a replica that owns slots (stale-packet-demotes-a-master).
+func (n *Node) ignoreStaleDemotion(sender *peer, pkt *bus.Packet) {
+	n.logf(LevelNotice, "Ignore stale message from %s in shard %s; gossip config epoch: %d, current config epoch: %d",
+		sender.name(), sender.shardID, pkt.ConfigEpoch, sender.configEpoch)
+	if n.frame.foreseen.Has(UnsafeReplicaCircle) {
+		n.unsafe(UnsafeReplicaCircle, "node %s would follow %s", sender.id, pkt.ReplicaOf)
+	}
+}
+
 // wouldChangeRole reports whether becoming a replica of id, or a master if id is zero, would change this node's role or master.
 func (n *Node) wouldChangeRole(id bus.ID) bool {
 	if id.IsZero() || n.myself.isMaster() {
@@ -284,8 +308,8 @@ func (n *Node) wouldChangeRole(id bus.ID) bool {
 	return master != nil && master != n.myself.master
 }
 
-// demote turns a master that says it is a replica into one. If its new master is in the same shard, that takes its slots, unless the
-// packet is stale. If the new master is unknown or in another shard, the slots become unassigned.
+// demote turns a master that says it is a replica into one. If its new master is in the same shard, that takes its slots.
+// If the new master is unknown or in another shard, the slots become unassigned.
 func (n *Node) demote(sender, master *peer, epoch uint64) {
 	switch {
 	case master == nil || master.shardID != sender.shardID:
@@ -295,9 +319,6 @@ func (n *Node) demote(sender, master *peer, epoch uint64) {
 		if master != nil {
 			n.logf(LevelNotice, "Node %s is now part of shard %s", sender.name(), master.shardID)
 		}
-	case sender.configEpoch > epoch:
-		n.logf(LevelNotice, "Ignore stale message from %s in shard %s; gossip config epoch: %d, current config epoch: %d",
-			sender.name(), sender.shardID, epoch, sender.configEpoch)
 	default:
 		moved := n.moveSlots(sender, master)
 		n.setAsMaster(master)

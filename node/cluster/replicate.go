@@ -9,8 +9,9 @@ func (n *Node) becomeReplicaOf(p *peer) {
 		n.unsafe(UnsafeOwnMaster, "not following %s with %d slots of my own", p.id, n.myself.numSlots)
 		return
 	}
-	// A former master keeps its offset, as in Redis. It has never seen a master, so its data is too old for an election.
-	changesShard := n.myself.isReplica() && n.myself.shardID != p.shardID
+	// A former master keeps its offset, as in Redis 8.6, if the age of its data keeps it out of elections: it has never seen a master.
+	mayStand := n.myself.isReplica() || (n.set.ReplicaValidityFactor == 0 && n.report.ReplOffset != 0)
+	changesShard := mayStand && n.myself.shardID != p.shardID
 	if n.myself.isMaster() {
 		n.setFlags(n.myself, flagReplica, flagMaster|flagMigrateTo)
 		n.closeSlots()
@@ -31,6 +32,23 @@ func (n *Node) becomeReplicaOf(p *peer) {
 	n.dropChannels()
 	n.changed, n.anyChanged, n.lastChanged = others, true, slot.Count-1
 	n.resetManualFailover()
+}
+
+// leaveDemotedMaster follows the master of this node's master, once that is known to be one. Redis 8.6 does so only when slots change hands, which has
+// already happened if the old master was the first to report a failover (replica-of-a-replica).
+func (n *Node) leaveDemotedMaster() {
+	if n.myself.master == nil || n.myself.numSlots != 0 {
+		return
+	}
+	if top := n.myself.master.master; top != nil && top.isMaster() && top != n.myself {
+		n.followGrandmaster(top)
+	}
+}
+
+func (n *Node) followGrandmaster(top *peer) {
+	n.logf(LevelNotice, "I'm a sub-replica! Reconfiguring myself as a replica of grandmaster %s", top.name())
+	n.becomeReplicaOf(top)
+	n.later(todoSave | todoUpdateState | todoSync | todoBroadcastPong)
 }
 
 // leaveShard gives up the offset and the age of the data, which belong to the former shard. Redis keeps both, so that the node can win an

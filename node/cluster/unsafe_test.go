@@ -163,7 +163,13 @@ func TestUnsafe(t *testing.T) {
 			s.recv(s.accept(), packet('p', func(p *bus.Packet, _ *bus.Ping) { p.ConfigEpoch = 3 }))
 			s.recv(s.accept(), packet('q', func(p *bus.Packet, _ *bus.Ping) { p.ReplicaOf = puppetID('p') }))
 			s.recv(s.accept(), packet('p', func(p *bus.Packet, _ *bus.Ping) { p.ReplicaOf = puppetID('q') })) // out of date
-			if p, q := s.n.lookup(puppetID('p')), s.n.lookup(puppetID('q')); p.master != q || q.master != p || p.topMaster() != p && p.topMaster() != q {
+			if p, q := s.n.lookup(puppetID('p')), s.n.lookup(puppetID('q')); !p.isMaster() || q.master != p {
+				s.net.tb.Errorf("after a stale packet:\n%s", s.nodes())
+			}
+			s.know('r')
+			s.recv(s.accept(), packet('p', func(p *bus.Packet, _ *bus.Ping) { p.ReplicaOf = puppetID('r'); p.ConfigEpoch = 3 }))
+			s.recv(s.accept(), packet('p', func(p *bus.Packet, _ *bus.Ping) { p.ReplicaOf = puppetID('q'); p.ConfigEpoch = 3 }))
+			if p, q := s.n.lookup(puppetID('p')), s.n.lookup(puppetID('q')); p.master != q || q.master != p || (p.topMaster() != p && p.topMaster() != q) {
 				s.net.tb.Errorf("nodes:\n%s", s.nodes())
 			}
 		},

@@ -41,6 +41,7 @@ func (n migrationView) Master(id bus.ID) bool            { return n.e.Cluster.Kn
 func (n migrationView) Knows(id bus.ID) bool             { return n.e.Cluster.Knows(id) }
 func (n migrationView) Addr(id bus.ID) (string, int)     { return n.e.Cluster.ClientAddr(id) }
 func (n migrationView) Paused() bool                     { return n.e.paused(true) }
+func (n migrationView) DiskFails() bool                  { return n.e.persistence.diskRefuses() != "" }
 func (n migrationView) Tracked() bool                    { return n.e.tracking.Trackers > 0 }
 func (n migrationView) Keys(slots *slot.Set) (count int) { return n.e.keysIn(slots) }
 

@@ -35,6 +35,13 @@ func (e *Engine) CanReadSource() bool { return e.migration.CanRead() }
 // errStrayMarker is an end marker in the wrong place. Redis closes the connection, which fails the attempt but not the task.
 var errStrayMarker = errors.New("unexpected end marker")
 
+// rejectedWrite is a command of the source that has failed here, with its error reply.
+type rejectedWrite struct{ command, reply string }
+
+func (r *rejectedWrite) Error() string {
+	return "Slot migration import failed, the command '" + r.command + "' received from the source node was rejected: " + r.reply
+}
+
 // applySource runs the commands received from the source. Unlike a client's commands, they are not routed and do not expire keys.
 func (e *Engine) applySource(ch asm.Channel, b []byte) {
 	if e.migration.inbox[ch] == nil {
@@ -45,7 +52,11 @@ func (e *Engine) applySource(ch asm.Channel, b []byte) {
 		id = t[0].ID
 	}
 	in.Input = b
-	switch err := e.applyInput(ch, in); {
+	err := e.applyInput(ch, in)
+	_, isRejected := errors.AsType[*rejectedWrite](err)
+	switch {
+	case isRejected:
+		e.migration.Rejected(e.clock.Mono.Ms(), err.Error())
 	case errors.Is(err, errStrayMarker):
 		e.migration.Lost(e.clock.Mono.Ms(), ch, "Success")
 	case err != nil:
@@ -111,7 +122,7 @@ func (e *Engine) applySlotCommand(argv [][]byte) error {
 		case sub == "conf":
 			e.reserveSlot(argv[3:])
 			e.downstream.Forward(argv)
-		case len(argv) != 3: // Redis treats a marker with arguments as a syntax error, and the import continues
+		case len(argv) != 3: // a marker with arguments is no marker, and holds no data
 		case sub == "snapshot-eof":
 			known = e.migration.SnapshotEnded(e.clock.Mono.Ms())
 		case sub == "stream-eof":
@@ -126,7 +137,7 @@ func (e *Engine) applySlotCommand(argv [][]byte) error {
 		return nil
 	}
 	e.downstream.Importing = true
-	err := e.applyCommand(argv)
+	err := e.applyFrom(fromSource, argv)
 	e.propagation.Commit()
 	e.downstream.Importing = false
 	if err == nil {

@@ -67,6 +67,11 @@ func (e *Engine) apply(changed []string) (name, reason string) {
 				return n, "Unable to update TLS configuration. Check server logs."
 			}
 			reconfigure = true
+		case n == "cluster-bus-port-protected-mode":
+			if e.Config.BusProtectionUnmet() {
+				return n, "can't enable cluster-bus-port-protected-mode while tls-cluster is disabled, as that leaves the cluster bus port " +
+					"unauthenticated; enable tls-cluster first, or in the same CONFIG SET command"
+			}
 		case n == "cluster-slot-stats-enabled" || n == "key-memory-histograms":
 			mem := e.stats.WantsMemoryTracked()
 			if mem && !e.stats.TracksMemory {

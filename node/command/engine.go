@@ -113,10 +113,10 @@ func New(o Options) *Engine {
 	e.keys = datacmd.New(shared, server, &e.stats.Counters, e.propagation)
 	e.upstream, e.downstream = replication.New(shared, backlog, server, server, e.stats, e.propagation)
 	e.downstream.CanSnapshot = hasData
-	e.users = access.New(shared, userFile, &e.stats.Counters)
+	e.tracking = &tracking.Table{Env: shared}
+	e.users = access.New(shared, userFile, &e.stats.Counters, e.tracking.BroadcastTo)
 	e.scripts = scripting.New(shared, server, &e.stats.Counters, e.propagation)
 	e.pubsub = pubsub.New(shared, e.stats)
-	e.tracking = &tracking.Table{Env: shared}
 	e.watchers = watchers{Env: shared, byKey: map[string]map[*client.Conn]bool{}}
 	e.blocking = blocking{Env: shared, byKey: map[string][]*client.Conn{}, blocked: map[*client.Conn]bool{}}
 	e.persistence = persistence{Env: shared, host: e.host.DataHost, propagation: e.propagation, saves: saves{last: e.Facts.StartTime / 1000}}

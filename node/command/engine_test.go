@@ -29,7 +29,8 @@ const (
 // testHost is a DataHost that records the log.
 type testHost struct {
 	plainHost
-	log []string
+	log   []string
+	users string // the text of the ACL file
 }
 
 func (h *testHost) Log(_ cluster.Level, text string)     { h.log = append(h.log, text) }

@@ -17,11 +17,19 @@ import (
 // replayer runs the commands of an append-only file, a master or the source of a slot migration.
 type replayer struct {
 	// conn is reused from one command to the next. It is nil before the first and while one runs.
-	conn *client.Conn
-	// fromMaster is set while the command comes from another node.
-	fromMaster      bool
+	conn            *client.Conn
+	from            origin // where the running command comes from
 	lastDiskWarning clock.Mono
 }
+
+// origin is where a replayed command comes from.
+type origin int
+
+const (
+	fromFile origin = iota
+	fromMaster
+	fromSource // the source of a slot migration
+)
 
 // Replay runs a command from the append-only file or a master. The command is not routed, checked or counted, and an error reply is logged,
 // as in Redis. It sees expired keys, because a later command deletes them. An error means that this node cannot replay the file.
@@ -53,7 +61,11 @@ func (e *Engine) replay(cmd *table.Command, argv [][]byte) error {
 		if e.env.Standalone && string(c.Out) == "-"+datacmd.NoSuchDB+"\r\n" {
 			return errOtherDB(c.Cmd)
 		}
-		if err := e.failedReplay(strings.TrimRight(string(c.Out[1:]), "\r\n"), cmd.Name, e.replayer.fromMaster); err != nil {
+		text := strings.TrimRight(string(c.Out[1:]), "\r\n")
+		if c.WasUnable && e.replayer.from == fromFile { // the writer of the file has executed it
+			return fmt.Errorf("%w: %s", errReplay(cmd.Name), text)
+		}
+		if err := e.failedReplay(text, cmd.Name, e.replayer.from); err != nil {
 			return err
 		}
 	}
@@ -89,12 +101,15 @@ func (e *Engine) replayable(cmd *table.Command, argv [][]byte) error {
 	return nil
 }
 
-// failedReplay logs the error reply of a replayed command. It returns an error if propagation-error-behavior makes that fatal. Mirrors
-// networking.c:afterErrorReply.
-func (e *Engine) failedReplay(text, command string, fromMaster bool) error {
+// failedReplay logs the error reply of a replayed command. It returns an error if propagation-error-behavior makes that fatal, or if the command
+// belongs to an import, which would otherwise complete without it. Mirrors networking.c:afterErrorReply.
+func (e *Engine) failedReplay(text, command string, sender origin) error {
+	if sender == fromSource {
+		return &rejectedWrite{command, text}
+	}
 	from, to, fatal := "server", "AOF-loading-client", e.settings.PropagationErrorBehavior
 	panics := fatal == "panic"
-	if fromMaster {
+	if sender == fromMaster {
 		from, to, panics = "replica", "master", fatal != "ignore" && e.settings.ReplicaReadOnly
 	}
 	e.stats.UnexpectedErrors++
@@ -125,26 +140,35 @@ type UnknownReplay string
 
 func (e UnknownReplay) Error() string { return "Unknown command '" + string(e) + "'" }
 
-// rejects reports whether Redis would reject a command from another node before running it, and logs it if so. The stream then goes on.
-// Mirrors server.c:commandCheckExistence and commandCheckArity.
-func (e *Engine) rejects(argv [][]byte) bool {
-	var err error
+// rejects returns the error text with which Redis would reject a command from another node before running it, and the command's name, or "". Mirrors
+// server.c:commandCheckExistence and commandCheckArity.
+func (e *Engine) rejects(argv [][]byte) (text, command string) {
 	switch cmd := e.env.Command(argv); {
 	case cmd == nil:
-		err = e.failedReplay("unknown command '"+e.env.Redact(cstr.String(argv[0]))+"'", "<unknown>", true)
+		return "unknown command '" + e.env.Redact(cstr.String(argv[0])) + "'", "<unknown>"
 	case !cmd.ArityOK(len(argv)):
-		err = e.failedReplay("wrong number of arguments for '"+cmd.Name+"' command", cmd.Name, true)
-	default:
+		return "wrong number of arguments for '" + cmd.Name + "' command", cmd.Name
+	}
+	return "", ""
+}
+
+// rejectsQueued reports whether Redis would reject a command in a master's transaction, and logs it if so.
+func (e *Engine) rejectsQueued(argv [][]byte) bool {
+	text, command := e.rejects(argv)
+	if text == "" {
 		return false
 	}
-	if err != nil {
+	if err := e.failedReplay(text, command, fromMaster); err != nil {
 		panic(err)
 	}
 	return true
 }
 
-// applyCommand runs a command from a master or a migration source.
-func (e *Engine) applyCommand(argv [][]byte) error {
+// applyCommand runs a command from a master.
+func (e *Engine) applyCommand(argv [][]byte) error { return e.applyFrom(fromMaster, argv) }
+
+// applyFrom runs a command from another node. A master's stream goes on after a command that Redis would reject too.
+func (e *Engine) applyFrom(sender origin, argv [][]byte) error {
 	cmd := table.Lookup(argv)
 	if cmd != nil && cmd.Has(table.PubSub) && !e.env.Standalone {
 		return nil // the cluster bus delivers it too
@@ -153,20 +177,25 @@ func (e *Engine) applyCommand(argv [][]byte) error {
 	if e.Config.Renames() != nil {
 		run = e.env.Command(argv)
 	}
-	if cmd != nil && cmd.Has(table.Write) {
-		e.checkReplicaDisk()
+	if cmd != nil && cmd.Has(table.Write) && e.persistence.diskRefuses() != "" {
+		if sender == fromSource {
+			return &rejectedWrite{cmd.Name, e.persistence.diskRefuses()}
+		}
+		e.replicateWithoutDisk()
 	}
 	began := e.env.Gauges.Micros()
-	e.replayer.fromMaster = true
+	e.replayer.from = sender
 	err := e.replay(run, argv)
-	e.replayer.fromMaster = false
-	if fatal, is := errors.AsType[FatalReplay](err); is {
-		panic(fatal)
-	}
+	e.replayer.from = fromFile
 	if err == nil {
 		e.stats.Applied(cmd, argv, e.env.Gauges.Micros()-began)
-	} else if e.rejects(argv) {
 		return nil
+	}
+	if text, command := e.rejects(argv); text != "" {
+		err = e.failedReplay(text, command, sender)
+	}
+	if fatal, is := errors.AsType[FatalReplay](err); is {
+		panic(fatal)
 	}
 	return err
 }
@@ -174,12 +203,9 @@ func (e *Engine) applyCommand(argv [][]byte) error {
 // diskWarningInterval is the interval between a replica's warnings that it cannot write to disk, in ms.
 const diskWarningInterval = 10000
 
-// checkReplicaDisk panics if a replica cannot persist its master's writes, unless replica-ignore-disk-write-errors is set. Mirrors that
+// replicateWithoutDisk is called if a replica cannot persist its master's write. It panics unless replica-ignore-disk-write-errors is set. Mirrors that
 // part of server.c:processCommand.
-func (e *Engine) checkReplicaDisk() {
-	if e.persistence.diskRefuses() == "" {
-		return
-	}
+func (e *Engine) replicateWithoutDisk() {
 	if !e.settings.ReplicaIgnoreDiskWriteErrors {
 		panic(FatalReplay("Replica was unable to write command to disk."))
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/compat"
 	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // timeCmd answers with a time that stands still in a script, until that is slow (networking.c:processEventsWhileBlocked).
@@ -34,6 +35,10 @@ func lolwut(_ *Engine, c *client.Conn) {
 // publish mirrors pubsub.c:pubsubPublishMessageAndPropagateToCluster.
 func (e *Engine) publish(c *client.Conn, shard bool) {
 	ch, msg := c.Argv[1], c.Argv[2]
+	if !e.env.Standalone && !bus.FitsPublish(len(ch), len(msg)) {
+		c.Err("ERR Publish message is too large for cluster propagation")
+		return
+	}
 	n := e.pubsub.Deliver(ch, msg, shard)
 	if e.env.Standalone {
 		e.propagation.ToReplicasOnly(c.Argv)

@@ -52,7 +52,7 @@ func (s services) ResumeWrites() {
 
 // The following methods implement [replication.Executor].
 
-func (s services) Rejects(argv [][]byte) bool  { return s.e.rejects(argv) }
+func (s services) Rejects(argv [][]byte) bool  { return s.e.rejectsQueued(argv) }
 func (s services) Execute(argv [][]byte) error { return s.e.applyCommand(argv) }
 func (s services) Keep(arg []byte)             { s.e.keys.Keep(arg) }
 func (s services) Monitor(c *client.Conn)      { s.e.feedMonitors(c) }

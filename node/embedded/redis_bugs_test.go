@@ -120,22 +120,6 @@ func TestMergeWithoutSourcesIsChecked(t *testing.T) {
 	}
 }
 
-// An expiry time that overflows is in the past. The replica must get only the deletion, because it would refuse that time.
-func TestRestoreWithAnOverflowIsReplicatedAsADeletion(t *testing.T) {
-	t.Parallel()
-	ctx, addrs := t.Context(), embedded.Start(t, 1, 1).Addrs()
-	master, replica := connect(t, addrs[0]), connect(t, addrs[1])
-	master.Set(ctx, "k", "v", 0)
-	await(t, "the replica has the key", func() bool { return replica.DBSize(ctx).Val() == 1 })
-	if err := master.Do(ctx, "RESTORE", "k", "9223372036854775806", master.Dump(ctx, "k").Val(), "REPLACE").Err(); err != nil {
-		t.Fatal(err)
-	}
-	await(t, "the replica has deleted it", func() bool { return replica.DBSize(ctx).Val() == 0 })
-	if info := replica.Info(ctx, "stats").Val(); !strings.Contains(info, "unexpected_error_replies:0") {
-		t.Error(info)
-	}
-}
-
 // A master that has expired an idempotent ID may record it for another entry, before its replica has expired it too.
 func TestReplicaTakesTheIdempotentIDOfItsMaster(t *testing.T) {
 	t.Parallel()

@@ -84,8 +84,8 @@ func (in *input) stream(kind byte) *store.Object {
 			s.First = s.Edge(true, false)
 		}
 	}
-	if s.Length > 0 && s.TreeKeys() == 0 {
-		in.fail("a stream of length %d that has no entries", s.Length)
+	if live := s.Live(); live != s.Length {
+		in.fail("a stream of length %d that has %d entries", s.Length, live)
 	}
 	for groups := in.count(); groups > 0; groups-- {
 		in.group(s, kind)
@@ -143,6 +143,9 @@ func (in *input) group(s *stream.Stream, kind byte) {
 			}
 			if p.Consumer == c {
 				in.fail("Duplicated consumer PEL entry")
+			}
+			if p.Consumer != nil {
+				in.fail("a PEL entry that two consumers share")
 			}
 			g.Assign(p, c)
 		}

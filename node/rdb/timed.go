@@ -33,7 +33,7 @@ func (in *input) timedHash(kind byte) *store.Object {
 	d := store.NewDict(store.Hash)
 	for ; n > 0; n-- {
 		when := in.count()
-		if kind == typeHashTTL && when != 0 {
+		if kind == typeHashTTL && when != 0 && when <= latestField { // a larger distance could wrap around to a valid time
 			when += first - 1
 		}
 		if when > latestField {

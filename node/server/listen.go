@@ -182,6 +182,15 @@ func (s *server) pauseAccept() bool {
 	}
 }
 
+// warnIfBusIsOpen logs that anyone may use the bus, unless it only listens on loopback. Mirrors config.c:clusterBusWarnIfUnprotected, which does not
+// look at the addresses.
+func (s *server) warnIfBusIsOpen() {
+	isRemote := func(a address) bool { return a.host != "localhost" && !net.ParseIP(a.host).IsLoopback() }
+	if s.cfg.Bool("cluster-enabled") && slices.ContainsFunc(bindAddresses(s.cfg.Text("bind")), isRemote) {
+		s.log.warning("WARNING: the cluster bus port is not authenticated. Any host that reaches it can join the cluster, so keep it from untrusted hosts.")
+	}
+}
+
 // warnIfInsecure logs who may connect without a password. Mirrors server.c:warnAboutInsecureConfig.
 func (s *server) warnIfInsecure() {
 	if s.engine.Unauthenticated(&command.Client{}) {

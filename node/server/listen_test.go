@@ -51,7 +51,7 @@ func TestListensOnLoopbackUnlessBound(t *testing.T) {
 	}
 }
 
-func TestUnixSocketReplacesOnlyASocket(t *testing.T) {
+func TestUnixSocketReplacesOnlyAStaleSocket(t *testing.T) {
 	t.Parallel()
 	dir, err := os.MkdirTemp("", "unix") //nolint:usetesting // the path of a socket must be short
 	if err != nil {
@@ -68,6 +68,7 @@ func TestUnixSocketReplacesOnlyASocket(t *testing.T) {
 		t.Fatal(err)
 	}
 	start(t, t.TempDir(), "--unixsocket", stale).expect("PING", "PONG")
+	launch(t, Main, t.TempDir(), "--unixsocket", stale).awaitLog("is in use by another server")
 	launch(t, Main, t.TempDir(), "--unixsocket", notes).awaitLog("Failed opening Unix socket")
 	if text, err := os.ReadFile(notes); string(text) != "mine" {
 		t.Errorf("the file has %q (%v)", text, err)

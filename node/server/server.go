@@ -133,6 +133,7 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 			log.notice("Ready to accept connections unix")
 		}
 		s.warnIfInsecure()
+		s.warnIfBusIsOpen()
 		s.notifySupervisor(ready)
 		if embedding != nil {
 			s.spawn(func() { s.forward(embedding.Requests) })

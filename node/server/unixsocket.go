@@ -4,6 +4,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"time"
 )
 
 // listenUnix opens the Unix socket, if unixsocket is set. Mirrors unix.c:connUnixListen.
@@ -14,6 +15,11 @@ func (s *server) listenUnix() error {
 	}
 	path := s.inDir(name)
 	if old, err := os.Lstat(path); err == nil && old.Mode().Type() == os.ModeSocket { // Redis removes any file of that name
+		if nc, err := net.DialTimeout("unix", path, time.Second); err == nil {
+			nc.Close()
+			s.log.warning("Failed opening Unix socket: %s is in use by another server", path)
+			return startupErrorf("Failed listening on port 0 (unix), aborting.")
+		}
 		_ = os.Remove(path) // it is from an earlier server; if it stays, Listen fails
 	}
 	l, err := net.Listen("unix", path)

@@ -15,6 +15,7 @@ type Group struct {
 	Consumers map[string]*Consumer
 
 	oldest, newest *Pending // the ends of a list ordered by delivery time
+	walks          uint64   // how often Oldest has been called
 }
 
 // Consumer is a member of a group.
@@ -33,6 +34,7 @@ type Pending struct {
 	Consumer  *Consumer
 
 	older, newer *Pending
+	walk         uint64 // the last call of Group.Oldest that has seen the entry
 }
 
 // PendingList is a PEL: a set of pending entries, ordered by ID. The zero list is empty.
@@ -162,14 +164,17 @@ func (g *Group) Acknowledge(p *Pending) {
 	}
 }
 
-// Oldest calls f for the pending entries in delivery order, until it returns false or has seen all that existed at the start. f may
-// redeliver or acknowledge the entry that it is given.
+// Oldest calls f for the pending entries in delivery order, until it returns false or has seen each of them once. f may redeliver or acknowledge the
+// entry that it is given.
 func (g *Group) Oldest(f func(p *Pending) bool) {
-	last := g.newest
+	g.walks++
 	for p := g.oldest; p != nil; {
 		next := p.newer
-		if !f(p) || p == last {
-			return
+		if p.walk != g.walks { // a redelivered entry moves behind the others, and comes up again
+			p.walk = g.walks
+			if !f(p) {
+				return
+			}
 		}
 		p = next
 	}

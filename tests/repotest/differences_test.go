@@ -17,6 +17,9 @@ import (
 var unrecordable = map[string]string{
 	"slot-stats-of-a-sub-replica": "the reply comes from uninitialized memory",
 	"full-socket-closes-link":     "the kernel decides where a socket becomes full",
+	"slot-info-out-of-range":      "what happens depends on the memory beyond the array",
+	"publish-of-four-gigabytes":   "it takes more than 8 GB of memory",
+	"unix-socket-is-taken-over":   "the nodes of a case share no path",
 	"setslot-is-not-synced":       "only a power failure shows it",
 	"vote-before-save":            "only a power failure shows it",
 }

@@ -33,7 +33,7 @@ func invocations(in commands.Info, doc commands.Doc) []invocation {
 		}
 	}
 	if in.Name == "pfmerge" {
-		return out[1:] // without sources it is never redirected; see keys/pfmerge_without_sources
+		return out[1:] // the call without sources meets the bug pfmerge-without-sources
 	}
 	return out
 }

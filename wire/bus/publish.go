@@ -1,6 +1,9 @@
 package bus
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"math"
+)
 
 // Publish is the body of PUBLISH and PUBLISHSHARD. The two lengths on the wire are those of
 // the two fields; a packet in which they say otherwise does not parse.
@@ -14,6 +17,11 @@ const (
 	offPublishChannelLen = 0
 	offPublishMessageLen = 4
 )
+
+// FitsPublish reports whether a channel and a message of these lengths fit into one packet, whose length has 32 bits.
+func FitsPublish(channel, message int) bool {
+	return uint64(channel)+uint64(message) <= math.MaxUint32-HeaderLen-publishHeaderLen
+}
 
 func (p *Publish) size() int { return publishHeaderLen + len(p.Channel) + len(p.Message) }
 

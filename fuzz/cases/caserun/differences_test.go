@@ -57,6 +57,8 @@ func TestNearMissesAreCompared(t *testing.T) {
 		{bugs.LateVoteCounts, "q send FAIL about=$p.id", "q send PING"},
 		{bugs.WinnerVotesAgain, "AUTH_REQUEST currentEpoch=4", "AUTH_REQUEST currentEpoch=5"},
 		{bugs.ConfigEpochDecreases, "slots=0-9 configEpoch=2", "slots=0-9 configEpoch=6"},
+		{bugs.StalePacketDemotesAMaster, "currentEpoch=6 configEpoch=0", "currentEpoch=6 configEpoch=2"},
+		{bugs.ReplicaOfAReplica, "p set role=replica replicaof=$q.id", "p set role=master"},
 		{bugs.LateHandoffKeepsKeys, "write-pause-timeout=1000", "write-pause-timeout=100000"},
 		{"sort-is-refused-at-load", "appendonly=yes", "appendonly=no"},
 		{"reload-hides-an-expiry", "a DEBUG LOADAOF", "a SAVE"},
@@ -93,6 +95,7 @@ func TestReplacedMasterThatChangesItsShardIsHeldBack(t *testing.T) {
 	for _, tc := range []struct{ steps, want string }{
 		{"a CLUSTER MIGRATION IMPORT 0 100; q set role=master; a CLUSTER REPLICATE $p.id", offset},
 		{"b CLUSTER REPLICATE $a.id; b CLUSTER FAILOVER; a CLUSTER REPLICATE $p.id", offset},
+		{"a CONFIG SET cluster-replica-validity-factor 0; a CLUSTER MIGRATION IMPORT 0 100; a CLUSTER REPLICATE $p.id", offset},
 		{"q set role=master; a CLUSTER REPLICATE $p.id", ""},
 		{"a CLUSTER MIGRATION IMPORT 0 100; a CLUSTER REPLICATE $p.id", ""},
 		{"a CLUSTER MIGRATION IMPORT 0 100; q set role=master; a CLUSTER REPLICATE $q.id", ""},

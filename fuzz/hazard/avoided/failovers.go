@@ -6,12 +6,15 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// failovers notices the packets with which Redis wins an epoch without a majority, lets another node win it too, or lowers its config epoch.
+// failovers notices the packets with which Redis wins an epoch without a majority, lets another node win it too, or lowers its config epoch,
+// and those after which it has the wrong roles.
 type failovers struct {
 	// won is the epoch of the core's last win. A node does not save that, so it is the config epoch at first.
 	won uint64
 	// asked is the epoch in which the core was asking for votes before the current event, or zero.
 	asked uint64
+	// followed is the core's master before the current event, if that is a PING, PONG or MEET. Otherwise it is zero.
+	followed bus.ID
 	// bug is what Redis would show at the current event.
 	bug string
 }
@@ -20,14 +23,21 @@ func watchFailovers(core *cluster.Node) failovers { return failovers{won: core.E
 
 func (w *failovers) before(core *cluster.Node, ev cluster.Event) {
 	w.asked, w.bug = core.Election().Asked, ""
+	w.followed = bus.ID{}
 	recv, _ := ev.(cluster.Recv)
 	packet := bus.View(recv.Frame)
 	if !packet.Whole() {
 		return
 	}
 	sender, known := senderOf(core, recv.Link, packet)
+	if known && packet.Type().Gossips() {
+		myself, _ := core.See(core.ID())
+		w.followed = myself.Master
+	}
 	switch {
 	case !known:
+	case packet.Type().Gossips() && resignsBelow(core, sender, packet):
+		w.bug = bugs.StalePacketDemotesAMaster
 	case packet.Type() == bus.TypeAuthAck && votesEarly(core, sender, packet):
 		w.bug = bugs.LateVoteCounts
 	case packet.Type() == bus.TypeAuthRequest && w.asksTheWinner(core, sender, packet):
@@ -41,7 +51,37 @@ func (w *failovers) after(core *cluster.Node) string {
 	if w.asked != 0 && !core.Replica() && core.Epochs().Config == w.asked {
 		w.won = w.asked
 	}
+	if w.bug == "" && w.followsGrandmaster(core) {
+		return bugs.ReplicaOfAReplica
+	}
 	return w.bug
+}
+
+// followsGrandmaster reports whether the current packet has made the core leave its master for that node's master.
+func (w *failovers) followsGrandmaster(core *cluster.Node) bool {
+	if w.followed.IsZero() {
+		return false
+	}
+	myself, _ := core.See(core.ID())
+	former, _ := core.See(w.followed)
+	return !myself.Master.IsZero() && myself.Master != w.followed && myself.Master == former.Master
+}
+
+// resignsBelow reports whether a master says that it replicates another node of its shard, at a config epoch below its own.
+func resignsBelow(core *cluster.Node, sender cluster.Sight, packet bus.View) bool {
+	if sender.ID == core.ID() || !sender.Flags.Has(bus.FlagMaster) || configEpochOf(sender, packet) >= sender.ConfigEpoch {
+		return false
+	}
+	master, known := core.See(packet.ReplicaOf())
+	return known && master.ID != sender.ID && viewOf(core, master.ID).ShardID == viewOf(core, sender.ID).ShardID
+}
+
+// configEpochOf returns the config epoch that Redis takes a packet to have. It does not read the epochs of a sender in handshake.
+func configEpochOf(sender cluster.Sight, packet bus.View) uint64 {
+	if sender.Flags.Has(bus.FlagHandshake) {
+		return 0
+	}
+	return packet.ConfigEpoch()
 }
 
 // votesEarly reports whether a vote arrives that Redis counts, while an election is scheduled and the core has not asked for votes.
@@ -70,10 +110,7 @@ func handsOverBelow(core *cluster.Node, sender cluster.Sight, packet bus.View) b
 	if !sender.Flags.Has(bus.FlagMaster) || packet.ReplicaOf() != core.ID() {
 		return false
 	}
-	epoch := packet.ConfigEpoch()
-	if sender.Flags.Has(bus.FlagHandshake) { // Redis does not read the epochs of such a sender
-		epoch = 0
-	}
+	epoch := configEpochOf(sender, packet)
 	if epoch < sender.ConfigEpoch || epoch >= core.Epochs().Config {
 		return false
 	}

@@ -157,6 +157,7 @@ func TestReadNodes(t *testing.T) {
 		{"07c3", "07C3", "is not an id of 40"},
 		{"@31004", "@0", "is not a port"},
 		{"127.0.0.1", "", "not an address that can be dialled"},
+		{"127.0.0.1", "127.0.1", "not an address that can be dialled"},
 		{"127.0.0.1", "\x01", "control character"},
 		{" connected 0-16383", "", "has 7 fields"},
 	} {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/lazyre"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -255,11 +256,14 @@ func checkAddress(field string, flags []string) error {
 	if ip == "" && slices.Contains(flags, "myself") {
 		return nil
 	}
-	if _, err := netip.ParseAddr(ip); err != nil {
+	if _, err := netip.ParseAddr(ip); err != nil && !announcedName.MatchString(ip) {
 		return badAddress(true, "CLUSTER NODES: %q is not an address that can be dialled", ip)
 	}
 	return nil
 }
+
+// announcedName matches a host name as cluster-announce-ip takes it. Its last label begins with a letter, which tells it from a malformed address.
+var announcedName = lazyre.New(`^([a-zA-Z0-9-]+\.)*[a-zA-Z][a-zA-Z0-9-]*\.?$`)
 
 // isID reports whether Redis accepts s as a node id (cluster_legacy.c:verifyClusterNodeId). It need not be hex.
 func isID(s string) bool {

@@ -85,7 +85,7 @@ func (c *Cell) held(reference bugs.Detectors) string {
 	if c.Row.Held != "" {
 		return c.Row.Held
 	}
-	bug := cmp.Or(reference.Cell(c.Row.Name, c.Column.Name), reference.Command(bytesOf(c.Call)))
+	bug := cmp.Or(reference.Cell(bytesOf(c.Call), c.Column.Name), reference.Command(bytesOf(c.Call)))
 	if bug == "" && c.Column.has(inScript) {
 		_, observed := c.request()
 		bug = reference.Command(bytesOf(observed[0]))

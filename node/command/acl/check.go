@@ -55,6 +55,11 @@ func (u *User) Refusal(why Reason, cmd *table.Command, object []byte, named bool
 	return "No permissions to access a" + kind
 }
 
+// Reads reports whether some selector lets the user read a key. Mirrors acl.c:ACLUserCheckKeyPerm.
+func (u *User) Reads(key string) bool {
+	return slices.ContainsFunc(u.selectors, func(s *selector) bool { return s.allKeys || s.mayUse(key, table.KeyAccess) })
+}
+
 // ReadsAll reports whether the user may run the command and read any key with it. Mirrors acl.c:ACLUserCheckCmdWithUnrestrictedKeyAccess.
 func (u *User) ReadsAll(cmd *table.Command, argv [][]byte) bool {
 	return slices.ContainsFunc(u.selectors, func(s *selector) bool {

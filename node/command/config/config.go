@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
-// directives is the table for Redis 8.6.3, taken from config.c:static_configs and the built-in modules. Each line has: name, alias or "-",
+// directives is the table for Redis 8.6.10, taken from config.c:static_configs and the built-in modules. Each line has: name, alias or "-",
 // kind, flags (i immutable, h hidden, m multiple arguments, o slotnode only, p protected, s sensitive, v volatile), limits (numbers) or
 // choices (enums), default.
 //

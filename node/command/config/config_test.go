@@ -22,9 +22,24 @@ func TestLoad(t *testing.T) {
 	}
 }
 
+// A file of the latest Redis 8.6 loads, and only its final values have to fit together.
+func TestLoadOfLaterPatchReleases(t *testing.T) {
+	c := New()
+	included := func(string) (string, error) { return "cluster-enabled yes\ncluster-bus-port-protected-mode yes", nil }
+	if err := c.Load("cluster-announce-ip localhost\ninclude shared.conf\ncluster-bus-port-protected-mode no", included); err != nil {
+		t.Fatal(err)
+	}
+	if got := c.Text("cluster-announce-ip"); got != "localhost" {
+		t.Errorf("cluster-announce-ip is %q", got)
+	}
+}
+
 func TestLoadErrors(t *testing.T) {
 	for text, want := range map[string]string{
-		"port 7000\nnosuch 1":      "Reading the configuration file, at line 2\n>>> 'nosuch 1'\nBad directive or wrong number of arguments: 'nosuch' is not known",
+		"port 7000\nnosuch 1":                                      "Reading the configuration file, at line 2\n>>> 'nosuch 1'\nBad directive or wrong number of arguments: 'nosuch' is not known",
+		"cluster-announce-ip a,b":                                  "Hostnames may only contain alphanumeric characters, hyphens or dots",
+		"cluster-announce-ip " + strings.Repeat("a", 46):           "Hostnames for cluster-announce-ip must be less than 46 characters",
+		"cluster-bus-port-protected-mode yes\ncluster-enabled yes": "set 'cluster-bus-port-protected-mode no'",
 		"port 70000":               "argument must be between 0 and 65535 inclusive",
 		"port":                     "wrong number of arguments",
 		"port 1 2":                 "wrong number of arguments",

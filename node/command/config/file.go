@@ -36,6 +36,27 @@ const bom = "\ufeff"
 // Load parses a configuration file, with the command-line directives appended. include reads included files; nil rejects include
 // directives. An error is a *LineError.
 func (c *Config) Load(text string, include func(path string) (string, error)) error {
+	if err := c.loadLines(text, include); err != nil {
+		return err
+	}
+	if c.Bool("cluster-enabled") && c.Text("replicaof") != "" {
+		return &LineError{Reason: "replicaof directive not allowed in cluster mode"}
+	}
+	if c.BusProtectionUnmet() {
+		return &LineError{Reason: "cluster-bus-port-protected-mode is enabled but tls-cluster is disabled, so the cluster bus has no authentication. " +
+			"slotnode has no TLS: keep the bus port from untrusted hosts, and set 'cluster-bus-port-protected-mode no'"}
+	}
+	return nil
+}
+
+// BusProtectionUnmet reports whether cluster-bus-port-protected-mode asks for an authenticated bus, and the bus is not. Mirrors
+// config.c:clusterBusPortProtectionUnmet.
+func (c *Config) BusProtectionUnmet() bool {
+	return c.Bool("cluster-enabled") && c.Bool("cluster-bus-port-protected-mode") && !c.Bool("tls-cluster")
+}
+
+// loadLines is [Config.Load] without the checks of the whole, which a later line may still satisfy.
+func (c *Config) loadLines(text string, include func(path string) (string, error)) error {
 	for i, line := range strings.Split(strings.TrimPrefix(text, bom), "\n") {
 		line = strings.Trim(line, " \t\r\n")
 		if line == "" || line[0] == '#' {
@@ -44,9 +65,6 @@ func (c *Config) Load(text string, include func(path string) (string, error)) er
 		if reason := c.loadLine(line, include); reason != "" {
 			return &LineError{i + 1, line, reason}
 		}
-	}
-	if c.Bool("cluster-enabled") && c.Text("replicaof") != "" {
-		return &LineError{Reason: "replicaof directive not allowed in cluster mode"}
 	}
 	return nil
 }
@@ -72,7 +90,7 @@ func (c *Config) loadLine(line string, include func(string) (string, error)) (re
 		case name == "include" && len(argv) == 2 && include != nil:
 			text, err := include(argv[1])
 			if err == nil {
-				err = c.Load(text, include)
+				err = c.loadLines(text, include)
 			}
 			if err != nil {
 				return err.Error()

@@ -205,24 +205,30 @@ func signalFlags(v string) string {
 	return ""
 }
 
+// hostnameCharacters mirrors config.c:isValidHostnameChars.
+func hostnameCharacters(v string) string {
+	if strings.Trim(lower(v), "abcdefghijklmnopqrstuvwxyz0123456789-.") != "" {
+		return "Hostnames may only contain alphanumeric characters, hyphens or dots"
+	}
+	return ""
+}
+
 // checks holds the extra validation of individual directives.
 var checks = map[string]func(v string) string{
 	"cluster-announce-ip": func(v string) string {
-		if a, err := netip.ParseAddr(v); v != "" && (err != nil || a.Zone() != "") {
-			return "Cluster announce IP must be a valid IPv4 or IPv6 address"
+		if a, err := netip.ParseAddr(v); err == nil && a.Zone() == "" {
+			return ""
 		}
-		return ""
+		if len(v) >= 46 { // a packet has that many bytes for it
+			return "Hostnames for cluster-announce-ip must be less than 46 characters"
+		}
+		return hostnameCharacters(v)
 	},
 	"cluster-announce-hostname": func(v string) string {
 		if len(v) >= 256 {
 			return "Hostnames must be less than 256 characters"
 		}
-		for _, c := range []byte(v) {
-			if !('A' <= c && c <= 'Z' || 'a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '-' || c == '.') {
-				return "Hostnames may only contain alphanumeric characters, hyphens or dots"
-			}
-		}
-		return ""
+		return hostnameCharacters(v)
 	},
 	"cluster-announce-human-nodename": func(v string) string {
 		for _, c := range []byte(v) {

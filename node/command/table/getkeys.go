@@ -18,6 +18,7 @@ var getKeysFuncs = map[string]getKeysFunc{
 	"georadiusbymember": georadiusKeys,
 	"lmpop":             numbered(0, 1, 2),
 	"migrate":           migrateKeys,
+	"pfmerge":           pfmergeKeys,
 	"set":               setKeys,
 	"sintercard":        numbered(0, 1, 2),
 	"sort":              sortKeys,
@@ -98,12 +99,22 @@ func sortKeys(argv [][]byte, keys []Key) []Key {
 			i += 2
 		case IsOption(argv[i], "store") && i+1 < len(argv):
 			store = i + 1
+			i++
 		case IsOption(argv[i], "get"), IsOption(argv[i], "by"):
 			i++
 		}
 	}
 	if store != 0 {
 		keys = append(keys, Key{store, KeyOW | KeyUpdate})
+	}
+	return keys
+}
+
+// pfmergeKeys also finds the destination of a PFMERGE without sources, for which the specs fail. Mirrors db.c:pfmergeGetKeys.
+func pfmergeKeys(argv [][]byte, keys []Key) []Key {
+	keys = append(keys, Key{1, KeyRW | KeyAccess | KeyInsert})
+	for i := 2; i < len(argv); i++ {
+		keys = append(keys, Key{i, KeyRO | KeyAccess})
 	}
 	return keys
 }
@@ -135,7 +146,7 @@ func migrateKeys(argv [][]byte, keys []Key) []Key {
 
 // georadiusKeys mirrors db.c:georadiusGetKeys; the last destination wins.
 func georadiusKeys(argv [][]byte, keys []Key) []Key {
-	keys = append(keys, Key{Pos: 1})
+	keys = append(keys, Key{1, KeyRO | KeyAccess})
 	store := 0
 	for i := 5; i+1 < len(argv); i++ {
 		if IsOption(argv[i], "store") || IsOption(argv[i], "storedist") {
@@ -144,7 +155,7 @@ func georadiusKeys(argv [][]byte, keys []Key) []Key {
 		}
 	}
 	if store != 0 {
-		keys = append(keys, Key{Pos: store})
+		keys = append(keys, Key{store, KeyOW | KeyUpdate})
 	}
 	return keys
 }
@@ -155,7 +166,7 @@ func xreadKeys(argv [][]byte, keys []Key) []Key {
 scan:
 	for i := 1; i < len(argv); i++ {
 		switch Option(argv[i]) {
-		case "block", "count":
+		case "block", "count", "claim":
 			i++
 		case "group":
 			i += 2
@@ -172,7 +183,7 @@ scan:
 		return keys
 	}
 	for i := range n / 2 {
-		keys = append(keys, Key{Pos: streams + 1 + i})
+		keys = append(keys, Key{streams + 1 + i, KeyRO | KeyAccess})
 	}
 	return keys
 }

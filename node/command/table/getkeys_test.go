@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -33,6 +34,16 @@ func getKeysAndFlags(words []string) string {
 	return strings.Join(out, " ")
 }
 
+// changedSince has the answers of Redis 8.6.10 where they differ from the recording. They come with the fixes of consumer-named-streams, store-twice and
+// pfmerge-without-sources.
+var changedSince = map[string]string{
+	"georadius k1 1 2 3 m STORE k2 STOREDIST k3": "k1:RO+access k3:OW+update",
+	"pfmerge k1":                       "k1:RW+access+insert",
+	"xread STREAMS k1 k2 0":            "-ERR Invalid arguments specified for command",
+	"xread FOO STREAMS k1 0":           "-ERR Invalid arguments specified for command",
+	"xread BLOCK STREAMS STREAMS k1 0": "k1:RO+access",
+}
+
 // TestGetKeysAsRecorded compares key extraction of the whole table with what real Redis answered.
 func TestGetKeysAsRecorded(t *testing.T) {
 	text := setuptest.Read(t, "../../../fixtures/commands/getkeys.txt")
@@ -46,9 +57,10 @@ func TestGetKeysAsRecorded(t *testing.T) {
 	seen := map[*Command]bool{}
 	bad := 0
 	for _, r := range recorded {
-		if got := getKeysAndFlags(r.Argv); got != r.Reply && bad < 30 {
+		want := cmp.Or(changedSince[commands.JoinArgs(r.Argv)], r.Reply)
+		if got := getKeysAndFlags(r.Argv); got != want && bad < 30 {
 			bad++
-			t.Errorf("%s\n got %s\nwant %s", commands.JoinArgs(r.Argv), got, r.Reply)
+			t.Errorf("%s\n got %s\nwant %s", commands.JoinArgs(r.Argv), got, want)
 		}
 		argv := [][]byte{[]byte(r.Argv[0])}
 		seen[Lookup(argv)] = true

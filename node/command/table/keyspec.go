@@ -133,9 +133,12 @@ func (c *Command) keysBySpecs(argv [][]byte, keys []Key) ([]Key, bool) {
 		case "index":
 			first = s.Index
 		case "keyword":
-			if first = findKeyword(argv, s.Keyword, s.StartFrom); first == 0 {
+			if findKeyword(argv, s.Keyword, s.StartFrom) == 0 {
 				continue
 			}
+			// The keyword may also be the value of an option, or come twice, so only the command's own function finds the keys that it uses.
+			// Redis 8.6.6 marks all such specs as incomplete.
+			return keys[:0], false
 		default:
 			return keys[:0], false
 		}

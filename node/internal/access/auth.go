@@ -34,8 +34,16 @@ func (us *Users) Authenticate(c *client.Conn, name, password string) bool {
 		c.Err("WRONGPASS invalid username-password pair or user is disabled.")
 		return false
 	}
-	c.Authenticated, c.User = true, u
+	us.logIn(c, u)
 	return true
+}
+
+func (us *Users) logIn(c *client.Conn, u *acl.User) {
+	if c.Tracking != nil && c.User != u {
+		us.beforeChange(func(other *client.Conn) bool { return other == c })
+	}
+	c.User = u
+	c.Authenticated = true
 }
 
 func auth(us *Users, c *client.Conn) {
@@ -73,7 +81,7 @@ func authInternal(us *Users, c *client.Conn) {
 		return
 	}
 	c.Flags |= client.Internal
-	c.Authenticated, c.User = true, Superuser
+	us.logIn(c, Superuser)
 	c.OK()
 }
 

@@ -50,7 +50,7 @@ func aclSetUser(us *Users, c *client.Conn) {
 		return
 	}
 	if us.ByName[name] != nil {
-		us.dropSubscribers(changed, u)
+		us.revoke(u, changed)
 	}
 	*u = *changed // connections keep their user
 	us.ByName[name] = u
@@ -72,11 +72,7 @@ func aclDelUser(us *Users, c *client.Conn) {
 		}
 		n++
 		delete(us.ByName, u.Name)
-		for _, x := range us.Clients.All {
-			if x.User == u {
-				us.disconnect(x)
-			}
-		}
+		us.revoke(u, nil)
 	}
 	c.Int(int64(n))
 }

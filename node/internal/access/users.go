@@ -26,11 +26,14 @@ type Users struct {
 	aclLog acl.Log
 	file   File
 	stats  *stats.Counters
+	// beforeChange is called with the clients whose permissions are about to change.
+	beforeChange func(affected func(c *client.Conn) bool)
 }
 
-// New returns a set that holds only the default user, with the password of requirepass.
-func New(e *env.Env, file File, counters *stats.Counters) *Users {
-	us := &Users{Env: e, ByName: map[string]*acl.User{"default": acl.Default()}, file: file, stats: counters}
+// New returns a set that holds only the default user, with the password of requirepass. beforeChange must deliver what the affected clients are
+// owed under their present permissions.
+func New(e *env.Env, file File, counters *stats.Counters, beforeChange func(affected func(c *client.Conn) bool)) *Users {
+	us := &Users{Env: e, ByName: map[string]*acl.User{"default": acl.Default()}, file: file, stats: counters, beforeChange: beforeChange}
 	us.SetRequirePass()
 	return us
 }
@@ -79,42 +82,6 @@ func (us *Users) log(c *client.Conn, why acl.Reason, context, object, user strin
 	}, us.Settings.ACLLogMaxLen)
 }
 
-// disconnect closes a client whose user was deleted or lost a permission. The current client gets its reply first. Mirrors
-// networking.c:deauthenticateAndCloseClient.
-func (us *Users) disconnect(c *client.Conn) {
-	c.User, c.Authenticated = us.Default(), false
-	if c == us.Clients.Current {
-		c.Flags |= client.CloseAfterReply
-		return
-	}
-	us.Clients.Close(c)
-}
-
-// dropSubscribers disconnects a user's clients that subscribe to channels it may no longer use. Mirrors acl.c:ACLKillPubsubClientsIfNeeded.
-func (us *Users) dropSubscribers(changed, old *acl.User) {
-	channels, narrowed := changed.Narrowed(old)
-	if !narrowed {
-		return
-	}
-	for _, c := range us.Clients.All {
-		if c.User == old && listensBeyond(c, channels) {
-			us.disconnect(c)
-		}
-	}
-}
-
-// listensBeyond reports whether the client has subscribed to a channel that no pattern allows. Mirrors acl.c:ACLShouldKillPubsubClient.
-func listensBeyond(c *client.Conn, allowed []string) bool {
-	for i, names := range []map[string]bool{c.Patterns, c.Channels, c.ShardChannels} {
-		for name := range names {
-			if !acl.AllowsChannel(allowed, name, i == 0) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // loadConfiguredUsers creates the users of the configuration's "user" lines. Mirrors acl.c:ACLLoadConfiguredUsers.
 func (us *Users) loadConfiguredUsers() error {
 	for _, line := range us.Config.Users() {
@@ -157,22 +124,7 @@ func (us *Users) Load() error {
 	if wrong != "" {
 		return errors.New(wrong)
 	}
-	for _, c := range us.Clients.All {
-		old := c.User
-		if old == Superuser {
-			continue
-		}
-		u := users[old.Name]
-		if u == nil {
-			us.disconnect(c)
-			continue
-		}
-		if channels, narrowed := u.Narrowed(old); narrowed && listensBeyond(c, channels) {
-			us.disconnect(c)
-			continue
-		}
-		c.User = u
-	}
+	us.replaceUsers(users)
 	us.ByName = users
 	return nil
 }

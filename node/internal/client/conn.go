@@ -62,6 +62,7 @@ type Conn struct {
 	Created, LastActive       clock.Real
 	Commands                  uint64 // how many the client has run
 	Gone                      bool   // the driver has disconnected the client
+	WasUnable                 bool   // [Conn.Unable] has been called
 
 	// Argv is the current command. It points into the driver's read buffer, so whoever keeps it must copy it.
 	Argv         [][]byte
@@ -80,7 +81,8 @@ type Conn struct {
 	// Watched is true for a key that had already expired when WATCH saw it.
 	Watched map[string]bool
 
-	Channels, Patterns, ShardChannels map[string]bool
+	// Each subscription has the user under which it was made.
+	Channels, Patterns, ShardChannels map[string]*acl.User
 	Tracking                          *Tracking // nil while CLIENT TRACKING is off
 	Wait                              *Wait     // nil unless the client is blocked
 	Repl                              *Replica  // nil until the client sends REPLCONF, SYNC or PSYNC

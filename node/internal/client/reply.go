@@ -36,6 +36,12 @@ func (c *Conn) Array(n int) { c.Out = resp.AppendArray(c.Out, n) }
 // Err replies with an error; text begins with its code.
 func (c *Conn) Err(text string) { c.Out = resp.AppendError(c.Out, text) }
 
+// Unable is [Conn.Err] for a command that Redis may accept, and that this node cannot execute.
+func (c *Conn) Unable(text string) {
+	c.Err(text)
+	c.WasUnable = true
+}
+
 // SyntaxError replies with Redis's shared.syntaxerr.
 func (c *Conn) SyntaxError() { c.Err("ERR syntax error") }
 

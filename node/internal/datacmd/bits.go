@@ -2,6 +2,7 @@ package datacmd
 
 import (
 	"encoding/binary"
+	"math"
 	"math/bits"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
@@ -20,8 +21,11 @@ func (ks *Keyspace) bitOffset(c *client.Conn, arg []byte, unit int64) (int64, bo
 		arg, scale = arg[1:], unit
 	}
 	n, ok := resp.ParseInt(arg)
+	if !c.MustObey() && (n < 0 || n > math.MaxInt64/scale) { // a writer that has accepted this has let the product wrap
+		ok = false
+	}
 	n *= scale
-	if !ok || n < 0 || !c.MustObey() && n>>3 >= ks.Settings.ProtoMaxBulkLen {
+	if !ok || n < 0 || (!c.MustObey() && n>>3 >= ks.Settings.ProtoMaxBulkLen) {
 		c.Err("ERR bit offset is not an integer or out of range")
 		return 0, false
 	}

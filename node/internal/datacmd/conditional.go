@@ -74,6 +74,23 @@ func delEx(ks *Keyspace, c *client.Conn) {
 	c.Int(int64(cstr.BoolInt(met)))
 }
 
+// withoutReplacedTimes removes each EX and PX from a propagated MSETEX that also has PXAT. The options begin at from. Redis 8.6 converts only the last
+// of several such options, and then refuses its own command (msetex-with-two-times-is-lost).
+func withoutReplacedTimes(argv [][]byte, from int) [][]byte {
+	if !slices.ContainsFunc(argv[from:], func(arg []byte) bool { return table.IsOption(arg, "pxat") }) {
+		return argv
+	}
+	kept := slices.Clone(argv[:from])
+	for i := from; i < len(argv); i++ {
+		if table.IsOption(argv[i], "ex") || table.IsOption(argv[i], "px") {
+			i++
+			continue
+		}
+		kept = append(kept, argv[i])
+	}
+	return kept
+}
+
 // msetEx mirrors t_string.c:msetexCommand.
 func msetEx(ks *Keyspace, c *client.Conn) {
 	n, ok := c.BoundedArg(c.Argv[1], 1, math.MaxInt32, "invalid numkeys value")
@@ -85,6 +102,9 @@ func msetEx(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	end := int(n)*2 + 2
+	if c.MustObey() {
+		c.Argv = withoutReplacedTimes(c.Argv, end)
+	}
 	opt, ok := parseSetOptions(c, end, true)
 	if !ok {
 		return

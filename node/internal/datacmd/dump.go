@@ -1,6 +1,7 @@
 package datacmd
 
 import (
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -100,10 +101,14 @@ func restore(ks *Keyspace, c *client.Conn) {
 	o, err := rdb.ParseDump(c.Argv[3])
 	if err != nil {
 		ks.Logf(cluster.LevelVerbose, "RESTORE of %s: %v", ks.Redact(strconv.Quote(string(key))), err)
-		c.Err("ERR Bad data format")
+		c.Unable("ERR Bad data format")
 		return
 	}
 	relative := ttl > 0 && !opt.absolute
+	if relative && ttl > math.MaxInt64-ks.now() {
+		c.Err("ERR invalid expire time in '" + c.Cmd.Name + "' command")
+		return
+	}
 	if relative {
 		ttl += ks.now()
 	}

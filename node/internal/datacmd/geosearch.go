@@ -200,7 +200,7 @@ func (q *geoQuery) complete(c *client.Conn) bool {
 
 // findPlaces mirrors the rest of geo.c:georadiusGeneric.
 func (ks *Keyspace) findPlaces(c *client.Conn, z *store.ZSet, q geoQuery) {
-	if !q.options(c, z) || !q.complete(c) || !checkedDestination(c, q.store) {
+	if !q.options(c, z) || !q.complete(c) {
 		return
 	}
 	var found []place

@@ -3,8 +3,6 @@ package datacmd
 import (
 	"slices"
 
-	"github.com/slotdiff/slotdiff/node/cluster"
-	"github.com/slotdiff/slotdiff/node/command/acl"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/hyperloglog"
 	"github.com/slotdiff/slotdiff/node/internal/client"
@@ -118,30 +116,8 @@ func (ks *Keyspace) mergeInto(u *hyperloglog.Union, c *client.Conn, keys [][]byt
 	return dense, true
 }
 
-// mayMergeInto checks the key of a PFMERGE without sources, which ACLs and routing have not seen. If it refuses, it replies with an error.
-func (ks *Keyspace) mayMergeInto(c *client.Conn, key []byte) bool {
-	if why, _ := c.User.Check(c.Cmd, [][]byte{c.Argv[0], key, key}); why != acl.Allowed {
-		c.Err("NOPERM " + c.User.Refusal(why, c.Cmd, key, false))
-		return false
-	}
-	if ks.Standalone {
-		return true
-	}
-	route := ks.Cluster.Route(cluster.Query{
-		Keys: [][]byte{key}, Write: true, Asking: c.Has(client.Asking),
-		Present: func(key []byte) bool { return ks.DB.Peek(key, ks.now()) != nil },
-	})
-	if route.Kind != cluster.RouteServe {
-		c.Err(route.Error())
-	}
-	return route.Kind == cluster.RouteServe
-}
-
 // pfmerge mirrors hyperloglog.c:pfmergeCommand.
 func pfmerge(ks *Keyspace, c *client.Conn) {
-	if len(c.Argv) == 2 && !c.MustObey() && !ks.mayMergeInto(c, c.Argv[1]) {
-		return
-	}
 	var u hyperloglog.Union
 	dense, ok := ks.mergeInto(&u, c, c.Argv[1:])
 	if !ok {

@@ -66,7 +66,7 @@ func (ks *Keyspace) tooLarge(c *client.Conn, bytes int64) bool {
 	if _, machine := ks.Gauges.Memory(); bytes <= cmp.Or(machine, assumedMachine)/4 {
 		return false
 	}
-	c.Err("ERR Insufficient memory, the command needs " + stats.Human(bytes) + " at once")
+	c.Unable("ERR Insufficient memory, the command needs " + stats.Human(bytes) + " at once")
 	return true
 }
 

@@ -21,6 +21,9 @@ func lset(ks *Keyspace, c *client.Conn) {
 	if !ok {
 		return
 	}
+	if c.MustObey() { // the writer has accepted the index, so if that is wider than 32 bits, it has used the low ones (lset-index-wraps)
+		i = int64(int32(i))
+	}
 	o.Grow(c.Argv[3])
 	if i < 0 {
 		i += int64(o.Len())

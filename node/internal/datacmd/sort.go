@@ -25,7 +25,7 @@ type sorting struct {
 // sortCmd mirrors sort.c:sortCommandGeneric.
 func sortCmd(ks *Keyspace, c *client.Conn, readOnly bool) {
 	s, ok := ks.sorting(c, readOnly)
-	if !ok || !checkedDestination(c, s.store) {
+	if !ok {
 		return
 	}
 	o := ks.lookupRead(c.Argv[1])

@@ -261,7 +261,7 @@ func (ks *Keyspace) claimable(s *stream.Stream, g *stream.Group, idle int64, wak
 			return true
 		}
 		*wake = min(*wake, p.Delivered)
-		yes = ks.now()-p.Delivered >= idle
+		yes = max(ks.now()-p.Delivered, 0) >= idle
 		return false
 	})
 	return yes
@@ -307,7 +307,7 @@ func (ks *Keyspace) readGroup(c *client.Conn, r *reading, key []byte, s *stream.
 		full := func() bool { return r.count != 0 && int64(n) == r.count }
 		if r.claim != -1 {
 			g.Oldest(func(p *stream.Pending) bool {
-				idle := ks.now() - p.Delivered
+				idle := max(ks.now()-p.Delivered, 0) // the clock may have gone back
 				if idle < r.claim {
 					return false
 				}

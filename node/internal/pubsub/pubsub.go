@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/node/command/acl"
 	"github.com/slotdiff/slotdiff/node/command/glob"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/env"
@@ -51,7 +52,7 @@ func Commands() map[string]func(*Hub, *client.Conn) {
 type space struct {
 	subscribe, unsubscribe string
 	index                  func(h *Hub) map[string]subscribers
-	own                    func(c *client.Conn) *map[string]bool
+	own                    func(c *client.Conn) *map[string]*acl.User
 	count                  func(c *client.Conn) int // the count in a (un)subscribe reply
 }
 
@@ -63,17 +64,17 @@ var (
 	channelSpace = &space{
 		"subscribe", "unsubscribe",
 		func(h *Hub) map[string]subscribers { return h.Channels },
-		func(c *client.Conn) *map[string]bool { return &c.Channels }, global,
+		func(c *client.Conn) *map[string]*acl.User { return &c.Channels }, global,
 	}
 	patternSpace = &space{
 		"psubscribe", "punsubscribe",
 		func(h *Hub) map[string]subscribers { return h.Patterns },
-		func(c *client.Conn) *map[string]bool { return &c.Patterns }, global,
+		func(c *client.Conn) *map[string]*acl.User { return &c.Patterns }, global,
 	}
 	shardSpace = &space{
 		"ssubscribe", "sunsubscribe",
 		func(h *Hub) map[string]subscribers { return h.ShardChannels },
-		func(c *client.Conn) *map[string]bool { return &c.ShardChannels }, shardCount,
+		func(c *client.Conn) *map[string]*acl.User { return &c.ShardChannels }, shardCount,
 	}
 )
 
@@ -104,14 +105,14 @@ func unsubscribeFrom(s *space) handler {
 
 func (h *Hub) subscribe(c *client.Conn, s *space, name string) {
 	own := s.own(c)
-	if !(*own)[name] {
-		if *own == nil {
-			*own = map[string]bool{}
-		}
-		(*own)[name] = true
+	if *own == nil {
+		*own = map[string]*acl.User{}
+	}
+	if (*own)[name] == nil {
 		idx := s.index(h)
 		idx[name] = append(idx[name], c)
 	}
+	(*own)[name] = c.User
 	h.notifySubscription(c, s, s.subscribe, &name)
 }
 
@@ -133,7 +134,7 @@ func (h *Hub) notifySubscription(c *client.Conn, s *space, what string, name *st
 
 func (h *Hub) unsubscribe(c *client.Conn, s *space, name string, notify bool) {
 	own := *s.own(c)
-	if own[name] {
+	if own[name] != nil {
 		delete(own, name)
 		h.stats.Heap.Live -= stats.SubscriptionSize(name)
 		idx := s.index(h)

@@ -5,6 +5,7 @@ import (
 	"runtime/metrics"
 	"unsafe"
 
+	"github.com/slotdiff/slotdiff/node/command/acl"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/clock"
 	"github.com/slotdiff/slotdiff/node/internal/env"
@@ -128,7 +129,7 @@ const workingRoom = 4 << 20
 
 // subscriptionBytes estimates the memory of a client's subscriptions.
 func subscriptionBytes(c *client.Conn) (n int64) {
-	for _, names := range []map[string]bool{c.Channels, c.Patterns, c.ShardChannels} {
+	for _, names := range []map[string]*acl.User{c.Channels, c.Patterns, c.ShardChannels} {
 		for name := range names {
 			n += SubscriptionSize(name)
 		}

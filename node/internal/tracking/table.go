@@ -173,27 +173,38 @@ func (t *Table) sendInvalidation(c *client.Conn, keys func(to *client.Conn)) {
 
 // Broadcast sends the clients in broadcasting mode the keys that changed in this iteration of the event loop. Mirrors
 // tracking.c:trackingBroadcastInvalidationMessages.
-func (t *Table) Broadcast() {
+func (t *Table) Broadcast() { t.BroadcastTo(func(*client.Conn) bool { return true }) }
+
+// BroadcastTo is [Table.Broadcast] for the prefixes that one of some clients tracks. A client only learns of the keys that it may read, so this must
+// come before its permissions change.
+func (t *Table) BroadcastTo(some func(c *client.Conn) bool) {
 	if len(t.Prefixes) == 0 {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Prefixes)) {
 		p := t.Prefixes[name]
-		if len(p.changed) == 0 {
+		if len(p.changed) == 0 || !slices.ContainsFunc(p.clients, some) {
 			continue
 		}
 		names := slices.Sorted(maps.Keys(p.changed))
 		for _, c := range p.clients {
-			keys := names
-			if c.Tracking.NoLoop {
-				keys = slices.DeleteFunc(slices.Clone(names), func(n string) bool { return p.changed[n] == c })
-			}
-			if len(keys) > 0 {
+			if keys := p.reportedTo(c, names); len(keys) > 0 {
 				t.sendInvalidation(c, func(to *client.Conn) { to.Texts(keys) })
 			}
 		}
 		clear(p.changed)
 	}
+}
+
+// reportedTo returns those of the changed keys that a client is notified of.
+func (p *prefix) reportedTo(c *client.Conn, keys []string) []string {
+	if c.Tracking.NoLoop {
+		keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return p.changed[key] == c })
+	}
+	if hidden := func(key string) bool { return !c.User.Reads(key) }; slices.ContainsFunc(keys, hidden) {
+		keys = slices.DeleteFunc(slices.Clone(keys), hidden)
+	}
+	return keys
 }
 
 // Limit invalidates keys until at most tracking-table-max-keys are tracked; 0 means no limit. Mirrors tracking.c:trackingLimitUsedSlots.
