@@ -147,15 +147,15 @@ func migrateKeys(argv [][]byte, keys []Key) []Key {
 // georadiusKeys mirrors db.c:georadiusGetKeys; the last destination wins.
 func georadiusKeys(argv [][]byte, keys []Key) []Key {
 	keys = append(keys, Key{1, KeyRO | KeyAccess})
-	store := 0
+	destination := 0
 	for i := 5; i+1 < len(argv); i++ {
 		if IsOption(argv[i], "store") || IsOption(argv[i], "storedist") {
-			store = i + 1
+			destination = i + 1
 			i++
 		}
 	}
-	if store != 0 {
-		keys = append(keys, Key{store, KeyOW | KeyUpdate})
+	if destination != 0 {
+		keys = append(keys, Key{destination, KeyOW | KeyUpdate})
 	}
 	return keys
 }
