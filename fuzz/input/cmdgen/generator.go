@@ -392,7 +392,12 @@ func (g *Generator) wrapInGetKeys(w *Window, c *Command) {
 	if g.r.IntN(6) == 0 {
 		argv = g.mutate(argv)
 	}
-	g.add(w, pick(g.r, []string{"COMMAND GETKEYSANDFLAGS", "COMMAND GETKEYS"}), argv...)
+	question := pick(g.r, []string{"COMMAND GETKEYSANDFLAGS", "COMMAND GETKEYS"})
+	if bug := g.target.Reference.Command(append(bytes.Fields([]byte(question)), argv...)); bug != "" {
+		g.Held[bug]++
+		return
+	}
+	g.add(w, question, argv...)
 }
 
 // arity calls a command with too few or too many arguments, which a server checks first.
