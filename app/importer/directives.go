@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/app/importer/session"
+	"github.com/slotdiff/slotdiff/harness/peer/loopback"
 	"github.com/slotdiff/slotdiff/internal/lazyre"
 )
 
@@ -40,7 +41,7 @@ func (b *builder) isFor(c *session.Config, h *host) bool {
 func (b *builder) setDirectives(h *host, where string, directives [][2]string) {
 	for _, d := range directives {
 		switch {
-		case behavior.MatchString(d[0]):
+		case behavior.MatchString(d[0]) && loopback.OnlyPaths().Start([][2]string{d}, nil) == nil:
 			h.directives = append(slices.DeleteFunc(h.directives, func(old [2]string) bool { return old[0] == d[0] }), d)
 		case d == [2]string{"cluster-enabled", "no"} && !b.Standalone:
 			b.Note(where, "cluster-enabled no was left out; --topology standalone turns cluster mode off")

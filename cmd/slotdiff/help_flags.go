@@ -19,7 +19,9 @@ type flagGroup struct {
 var flagGroups = []flagGroup{
 	{"Common", []string{"target", "oracle", "new", "profile", "baseline", "update-baseline", "bugs", "max-time", "fail-fast", "verbose"}},
 	{"Selection", []string{"failed", "command", "list", "shard", "rest-of", "mixes", "resume", "corpus", "execs", "seed"}},
-	{"Verdict", []string{"mode", "retries", "without", "allow-additions", "failures-only", "fail-flaky", "fail-stale", "fail-unreached", "base", "control", "max-reduce-time"}},
+	{"Verdict", []string{
+		"mode", "retries", "without", "allow-additions", "failures-only", "fail-flaky", "fail-stale", "fail-unreached", "base", "control", "max-reduce-time",
+	}},
 	{"Server", []string{"topology-hook", "tls", "allow-net", "allow-write", "unconfined"}},
 	{"Timing", []string{"parallel", "workers", "clock", "pace", "lag", "slowdown", "swarm-episodes", "swarm-time", "bus-episodes"}},
 	{"Output", []string{"format", "junit", "out", "coverage", "prune-baseline", "help"}},

@@ -36,7 +36,9 @@ func (g Guard) Literal(standIns ...uint16) Guard {
 
 // endpoint matches the forms in which a text names a port on loopback, whatever command, directive, script or file it is part of: a number after a
 // loopback host or a name such as listening-port. A second number may be the bus port.
-var endpoint = lazyre.New(`(?i)(?:\b127(?:\.\d+){3}|\blocalhost|(?:::|:0+:)0*1(?:%\w+)?|-port)(?:\x00\S*)?[\]"']*[\s,:=]+["']?\+?(\d+)(?:["']?[\s,@]+["']?\+?(\d+))?`)
+var endpoint = lazyre.New(`(?i)(?:\b127(?:\.\d+){3}|\blocalhost|(?:::|:0+:)0*1(?:%\w+)?|-port)` +
+	`(?:\x00\S*)?[\]"']*[\s,:=]+["']?\+?(\d+)` + // a server reads a host only up to a NUL
+	`(?:["']?[\s,@]+["']?\+?(\d+))?`)
 
 // Ports is the part of [Guard.Command] that checks ports.
 func (g Guard) Ports(args ...string) error {
