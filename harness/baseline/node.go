@@ -39,7 +39,7 @@ func differencesOfNode(reference oracle.Identity) *Differences {
 	}
 	for _, bug := range bugs.All() {
 		text := entriesOf(bug)
-		if bug.FixedIn(reference) {
+		if bug.FixedIn(reference) && !bug.Affects(reference) { // a series without a patch number stands for releases of both kinds
 			text = entriesAgainstFix(bug)
 		}
 		if text == nil {

@@ -104,12 +104,12 @@ func (g *Gate) bind(s *Sides) *Suite {
 			suite.bindForFuzzing()
 			return
 		}
-		g.Baseline.Bind(s.Target.Identity(), g.Modes()[0])
 		if s.Any == nil {
 			g.Baseline.Against(suite.reference())
 		} else {
 			g.Baseline.Against(oracle.Identity{}) // with no single reference, the target need not have any release's bugs
 		}
+		g.Baseline.Bind(s.Target.Identity(), g.Modes()[0]) // which differences of the node are accepted depends on the reference
 	})
 	return suite
 }
