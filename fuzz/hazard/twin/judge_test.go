@@ -25,14 +25,19 @@ func TestFindings(t *testing.T) {
 	}
 }
 
+// In these cases the node's master becomes a replica, which is the input of replica-of-a-replica.
+var chainsReplicas = []string{
+	"promotion/grandmaster_is_followed", "promotion/new_master_is_announced", "promotion/whom_a_replica_follows",
+	"replica_migration/sub_replica_moves_to_the_top_master",
+}
+
 // Only the cases about inputs that break Redis, or in which the node avoids a bug, are held back.
 func TestSuite(t *testing.T) {
 	longtest.Slow(t)
 	all := slices.DeleteFunc(casetest.Load(t, cases.FS), packetmatrix.IsSheet) // inject_test.go judges each of their packets
 	began := time.Now()
 	for _, c := range all {
-		// Redis 8.6 refuses a host name as the announced IP, but Valkey takes it, so the judge holds that case back too.
-		held := c.Header.Scenario == "FR-P2C-007-E012" || c.Name() == "cluster/settings_validation"
+		held := c.Header.Scenario == "FR-P2C-007-E012" || slices.Contains(chainsReplicas, c.Name())
 		held = held || c.Name() == "failover/election_votes_before_the_request" // it shows late-vote-counts
 		if name := Judge(c); (name != "") != held {
 			t.Errorf("%s: %q", c.Name(), name)
