@@ -161,10 +161,10 @@ func (f *caseCause) noteReference(trial judge.Trial) {
 	}
 }
 
-// slowOnBothSides reports whether one side has hung at a step or answered it late, and the other has not answered it promptly either. Only
-// then may the machine be to blame.
+// slowOnBothSides reports whether the reference has hung at a step, and the target has not answered it promptly either. Only then may the machine be
+// to blame. A reference that is merely slow excuses no hang of the target: on a busy machine it always is, and the target's limit has allowed for that.
 func slowOnBothSides(step *verdict.Step) bool {
-	return step.Faulty() && isSlow(step.Oracle) && isSlow(step.Target)
+	return step.Faulty() && isSlow(step.Oracle) && step.Oracle.Fault != nil && isSlow(step.Target)
 }
 
 // isSlow reports whether an answer is a hang, or has taken longer than a healthy server may need for PING. Any other failure, such as a crash, is not
