@@ -110,14 +110,14 @@ func TestReportOfAStoppedServerCounts(t *testing.T) {
 	}
 }
 
-// A hang that does not come again is a finding, unless the oracle was slow at the same step.
-func TestMachineIsBlamedOnlyIfTheOracleWasSlow(t *testing.T) {
+// A hang that does not come again is a finding, also if the reference was slow at the same step.
+func TestSlowReferenceExcusesNoHang(t *testing.T) {
 	t.Parallel()
-	for took, want := range map[time.Duration]verdict.Verdict{time.Millisecond: verdict.Fail, 2 * time.Second: verdict.Known} {
+	for _, took := range []time.Duration{time.Millisecond, 2 * time.Second} {
 		c := seenOnce(t, nil, moved)
 		step := &c.Result.Steps[1]
 		step.Oracle.Duration, step.Target.Fault = took, &verdict.Fault{Kind: verdict.FaultHang, Node: "a"}
-		if g := add(t, newTriage(t, nil, nil, nil), c); g.Kind != causekey.TargetHang || g.Verdict() != want {
+		if g := add(t, newTriage(t, nil, nil, nil), c); g.Kind != causekey.TargetHang || g.Verdict() != verdict.Fail {
 			t.Errorf("the oracle took %v: %+v", took, g)
 		}
 	}
