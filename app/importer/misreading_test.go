@@ -63,7 +63,8 @@ func TestEachCommandIsListedWithItsLine(t *testing.T) {
 		{"SORT k GET # LIMIT 0 1", "", []string{`line 1: a SORT k GET "#" LIMIT 0 1`}},
 		{
 			"PING\n\nIt keeps its keys, although we think that a\nFLUSHALL was sent to it by the master before the link\nwent down.",
-			"line 4: skipped: it may be part of a sentence", []string{"line 1: a PING"},
+			"line 4: skipped: it may be part of a sentence",
+			[]string{"line 1: a PING"},
 		},
 		{"PING\n\nIt keeps the keys after a\nFLUSHALL\nof its master.", "line 4: skipped: it may be part of a sentence", []string{"line 1: a PING"}},
 		{"```\nPING\nDEL is what the master sends\n```", "line 3: skipped: it may be part of a sentence", []string{"line 2: a PING"}},

@@ -21,6 +21,7 @@ func (donor) Knows(bus.ID) bool                         { return true }
 func (donor) Addr(bus.ID) (string, int)                 { return "127.0.0.1", 7000 }
 func (donor) Keys(*slot.Set) int                        { return 0 }
 func (donor) Paused() bool                              { return false }
+func (donor) DiskFails() bool                           { return false }
 func (donor) Tracked() bool                             { return false }
 func (donor) Written(asm.Client) (taken, waiting int64) { return 0, 0 }
 func (donor) Settings() asm.Settings {
