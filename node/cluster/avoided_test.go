@@ -82,6 +82,34 @@ func TestSetSlotIsSynced(t *testing.T) {
 	}
 }
 
+// Without a validity factor, the age of its data does not keep a former master out of the elections of its new shard, so it must not announce its offset.
+func TestFormerMasterThatMayStandLosesItsOffset(t *testing.T) {
+	for _, tc := range []struct {
+		factor int
+		offset int64
+		want   uint64
+		leaves bool
+	}{
+		{factor: 0, offset: 100, want: 0, leaves: true},
+		{factor: 0, offset: 0, want: 0},
+		{factor: 10, offset: 100, want: 100},
+	} {
+		s := newStage(t)
+		m := s.know('m')
+		s.n.set.ReplicaValidityFactor = tc.factor
+		s.step(Report{ReplOffset: tc.offset})
+		s.reach(m)
+		s.wrote, s.data = nil, nil
+		s.do(Replicate{Node: m.id.String()})
+		if len(s.wrote) == 0 || slices.ContainsFunc(s.wrote, func(p *bus.Packet) bool { return p.Offset != tc.want }) {
+			t.Errorf("%+v: it sends %+v", tc, s.wrote)
+		}
+		if slices.Contains(s.data, DataOp(LeaveShard{})) != tc.leaves {
+			t.Errorf("%+v: effects %v", tc, s.data)
+		}
+	}
+}
+
 func TestOnlyAnotherShardCostsTheOffset(t *testing.T) {
 	for master, want := range map[byte]uint64{'m': 100, 'v': 0} {
 		s, _ := newReplica(t)
