@@ -31,6 +31,13 @@ func FS() fs.FS {
 	return cases.FS
 }
 
+// Lacks reports whether [FS] has no case of this name. A variant stands for its case.
+func Lacks(name string) bool {
+	file, _ := scenario.SplitMix(name)
+	_, err := fs.Stat(FS(), file+scenario.Ext)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
 // CountOthers returns how many cases of [FS] are not among those with some names. A variant stands for its case.
 func CountOthers(names []string) (n int) {
 	named := map[string]bool{}

@@ -127,6 +127,11 @@ func (s *Set) PutUpTo(c *scenario.Case, answers map[int][]string, end panel.End)
 	s.Truncate(c, end)
 }
 
+// DeleteFunc drops the answers of each case for whose name del returns true.
+func (s *Set) DeleteFunc(del func(name string) bool) {
+	maps.DeleteFunc(s.cases, func(k setUp, _ *entry) bool { return del(k.name) })
+}
+
 // Truncate drops the answers of a case from a step on, unless they already end before it.
 func (s *Set) Truncate(c *scenario.Case, end panel.End) {
 	if e := s.cases[key(c)]; end.Step != 0 && e.end.Covers(end.Step) {

@@ -1,6 +1,6 @@
 // Command recordrefs records the answers of every built-in reference into fixtures/answers. Run it at the root of a checkout:
 //
-// Without patterns it records every case, which takes about five minutes for each server.
+// Without patterns it records every case, which takes about five minutes for each server. It always drops the answers of cases that no longer exist.
 package main
 
 import (
@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/catalog"
 	"github.com/slotdiff/slotdiff/harness/gate"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/references"
@@ -58,9 +59,23 @@ func record(job recording.Job, times int, only string, patterns []string) error 
 			return err
 		}
 		job.Options, job.Out, job.Warn = recording.Options{Redis: server.Driver, Seed: 1, Times: times}, os.Stdout, progress
-		if err := errors.Join(job.SaveAnswers(ctx, cases, filepath.Join("fixtures", "answers", name)), server.Driver.Close()); err != nil {
+		dir := filepath.Join("fixtures", "answers", name)
+		if err := errors.Join(job.SaveAnswers(ctx, cases, dir), server.Driver.Close()); err != nil {
+			return err
+		}
+		if err := dropRemovedCases(dir); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// dropRemovedCases rewrites the set of answers in dir without the cases that no longer exist.
+func dropRemovedCases(dir string) error {
+	set, err := witness.Open(dir)
+	if err != nil {
+		return err
+	}
+	set.DeleteFunc(catalog.Lacks)
+	return set.Save(dir)
 }

@@ -1,14 +1,17 @@
 // Command symptoms updates fixtures/symptoms.jsonl from files written by slotdiff calibrate --all --format json.
-// Run it from the root of a checkout. Faults that the files lack keep their symptoms; those that left the registry are dropped.
+// Run it from the root of a checkout. Faults that the files lack keep their symptoms; those that left the registry are dropped, as are
+// the symptoms in cases that no longer exist.
 package main
 
 import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 
 	"github.com/slotdiff/slotdiff/app/calibrate/faults"
+	"github.com/slotdiff/slotdiff/harness/catalog"
 	"github.com/slotdiff/slotdiff/harness/evidence/diagnose"
 )
 
@@ -27,7 +30,9 @@ func main() {
 func update(files []string) ([]byte, error) {
 	symptoms := map[string]diagnose.Symptoms{}
 	for _, m := range diagnose.Builtin() {
-		symptoms[m.Name] = m.Failed
+		kept := maps.Clone(m.Failed)
+		maps.DeleteFunc(kept, func(name, _ string) bool { return catalog.Lacks(name) })
+		symptoms[m.Name] = kept
 	}
 	for _, name := range files {
 		if err := read(name, symptoms); err != nil {
