@@ -108,9 +108,9 @@ func TestMatrixFindsARefusedHostNameInEachMode(t *testing.T) {
 	var network slippingNetwork
 	target := network.build(oracletest.Bundled(t), func(n oracle.Node, spec oracle.NodeSpec, b []byte) []byte {
 		if isHardened(spec) {
-			return ignoring("_")(n, spec, b)
+			return ignoring(".")(n, spec, b)
 		}
-		return ignoring("!")(n, spec, b)
+		return ignoring("-")(n, spec, b)
 	})
 	e := openEngine(t, campaign.Env{Oracle: oracletest.Redis(t), Target: target, Unrecorded: true}, 2)
 	job := charactersJob(t)
@@ -120,9 +120,9 @@ func TestMatrixFindsARefusedHostNameInEachMode(t *testing.T) {
 	}
 	for _, c := range found {
 		text := string(scenario.Format(c.Part))
-		want := "x!y"
+		want := "x-y"
 		if strings.Contains(text, "mode=hardened") {
-			want = "x_y"
+			want = "x.y"
 		}
 		if !strings.Contains(c.Key, "lacks fields sender_hostname") || !strings.Contains(text, want) || len(packetmatrix.Packets(c.Part)) != 1 {
 			t.Errorf("want a missing host name with a case that sends only %s, got %s with:\n%s", want, c.Key, text)

@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/verdict/failure"
 	"github.com/slotdiff/slotdiff/harness/verdict/refkind"
+	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -38,6 +39,8 @@ type scene struct {
 	header      string
 	// builtIn names a case of the suite that takes the place of steps, because the answers of other releases are needed.
 	builtIn string
+	// answers, if not empty, names the set of answers of the release that the reference stands for.
+	answers string
 	// reference and target have further replies of each build. The fault takes the place of the target's.
 	reference, target map[string]string
 	// once limits the fault to the first server that gets the command, oneReply to its first reply, and referenceOnce does so for the reference's
@@ -86,8 +89,9 @@ const (
 	addUser  = "ACL SETUSER other on"
 	noPerm   = "-NOPERM User default has no permissions to run this command"
 	publish  = "PUBLISH c m"
-	// wrapsIndex shows the bug lset-index-wraps.
-	wrapsIndex = "LSET l 9223372036854775807 y"
+	// twoSlots shows the bug msetex-is-not-routed.
+	twoSlots  = "MSETEX 2 a 1 b 2"
+	crossSlot = "-CROSSSLOT Keys in request don't hash to the same slot"
 )
 
 // portZero breaks the first invariant, whose cause is portCause.
@@ -201,8 +205,8 @@ var scenes = map[string]scene{
 	"when-defended":  {site: ofSnapshot, steps: viewStep, reference: viewed, target: defended, mode: verdict.Hardened},
 	"after-defended": {steps: viewStep + strlen, reference: viewed, target: defended, mode: verdict.Hardened},
 	"fixed-answer": {
-		builtIn: "repl/element_commands", site: wrapsIndex,
-		reference: map[string]string{wrapsIndex: "+OK"}, target: map[string]string{wrapsIndex: "-ERR index out of range"},
+		builtIn: "keys/msetex_in_two_slots", answers: "valkey-9.1", site: twoSlots,
+		reference: map[string]string{twoSlots: ":1", "MSET a 1 b 2": crossSlot}, target: map[string]string{twoSlots: crossSlot, "MSET a 1 b 2": crossSlot},
 	},
 	"scratch-keys": {site: ofSnapshot, steps: columns + strlen},
 	"held-row":     {site: "ACL GENPASS", steps: columns + "a row ACL GENPASS\n----\n* (held)\n\n"},
@@ -318,6 +322,16 @@ func runCase(t *testing.T, s scene, kind refkind.Kind, fault Fault) (r Result) {
 	reference, target := s.build(s.reference, s.referenceOnce, "", 1), s.build(s.target, s.targetOnce, fault, 2)
 	ratetest.OnScriptedServers(t, reference, target, func(ctx context.Context, _ *testing.T, sides ratetest.Sides) {
 		suite, run := open(g, kind, sides), gate.Run{Seed: 1, Parallel: 1}
+		if s.answers != "" {
+			set, err := witness.Open(s.answers)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !kind.IsLive() {
+				c = set.Lay(c)
+			}
+			g.Baseline.Against(oracle.ParseShort(set.Server))
+		}
 		if s.adjust != nil {
 			s.adjust(suite, &run, c)
 		}

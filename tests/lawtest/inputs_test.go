@@ -82,24 +82,24 @@ func TestMatrixGoesOnAfterACrash(t *testing.T) {
 func TestOnlyTheNamedFixIsFixed(t *testing.T) {
 	longtest.Rotate(t)
 	t.Parallel()
-	const hugeIndex = "LSET l 9223372036854775807"
-	wraps := map[string]string{hugeIndex: "LSET l -1"} // the bug lset-index-wraps, which the node lacks
+	const twoSlots, one = "MSETEX 2 a 1 b 2", "EVAL return(1) 0"
+	unrouted := map[string]string{twoSlots: one} // the answer of the bug msetex-is-not-routed, which the node lacks
 	for name, row := range map[string]struct {
 		reference, target faulty.Server
 		fixed             bool
 	}{
-		"recorded release": {faulty.Server{Swaps: wraps}, faulty.Server{}, true},
-		"other product":    {faulty.Server{Label: otherProduct, Swaps: wraps}, faulty.Server{Label: otherProduct}, true},
-		"lost fix":         {faulty.Server{}, faulty.Server{Swaps: wraps}, false},
-		"other answer":     {faulty.Server{Swaps: wraps}, faulty.Server{Swaps: map[string]string{hugeIndex: "LSET none 0"}}, false},
-		"other step":       {faulty.Server{Swaps: wraps}, faulty.Server{Swaps: map[string]string{hugeIndex: "LSET l -1", "LSET none 0": "LSET str 0"}}, false},
+		"recorded release": {faulty.Server{Swaps: unrouted}, faulty.Server{}, true},
+		"other product":    {faulty.Server{Label: otherProduct, Swaps: unrouted}, faulty.Server{Label: otherProduct}, true},
+		"lost fix":         {faulty.Server{}, faulty.Server{Swaps: unrouted}, false},
+		"other answer":     {faulty.Server{Swaps: unrouted}, faulty.Server{Swaps: map[string]string{twoSlots: "EVAL return(2) 0"}}, false},
+		"other step":       {faulty.Server{Swaps: unrouted}, faulty.Server{Swaps: map[string]string{twoSlots: one, "MSET a 1 b 2": one}}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "other product" && name != "other step" {
 				longtest.Skip(t)
 			}
 			t.Parallel()
-			r := open(t, row.reference, row.target).run(t, builtIn(t, "repl/element_commands")...)
+			r := open(t, row.reference, row.target).run(t, builtIn(t, "keys/msetex_in_two_slots")...)
 			if r.hasFixed() != row.fixed || r.exit() != map[bool]int{true: outcome.ExitOK, false: outcome.ExitDifferent}[row.fixed] {
 				t.Errorf("want fixed: %t, got %s", row.fixed, r)
 			}

@@ -73,9 +73,10 @@ func packetSheets(root string) (out []*scenario.Case, _ error) {
 		}
 		var safeSteps, unsafeSteps []scenario.Step
 		for _, st := range f.steps() {
-			if slices.Contains(unsafe, st.Text()) {
+			switch {
+			case slices.Contains(unsafe, st.Text()):
 				unsafeSteps = append(unsafeSteps, st)
-			} else {
+			case !refusedLater(st):
 				safeSteps = append(safeSteps, st)
 			}
 		}
@@ -89,6 +90,20 @@ func packetSheets(root string) (out []*scenario.Case, _ error) {
 		}
 	}
 	return out, nil
+}
+
+// refusedLater reports whether Redis has since called it a bug to accept a step's packet. No sheet demands an answer to such a packet.
+func refusedLater(st scenario.Step) bool {
+	var words []string
+	for _, w := range st.Words[2:] { // the verb and the receiver come first
+		literal, _ := w.Literal() // no packet has a reference
+		words = append(words, literal)
+	}
+	p, err := packetmatrix.Parse(words)
+	if err != nil {
+		panic(err) // the words are constant
+	}
+	return p.RefusedLater()
 }
 
 // recordedAsUnsafe returns the text of each packet in a file, which need not exist.

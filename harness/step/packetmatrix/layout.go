@@ -27,10 +27,14 @@ var Types = []string{
 const (
 	typePing    = 0
 	typePong    = 1
+	typeMeet    = 2
 	typeAuthAck = 6
 	typeMFStart = 8
 
+	extHostname  = 0
+	extNodeName  = 1
 	extForgotten = 2
+	extShardID   = 3
 	extSecret    = 4
 
 	flagMaster = 1
