@@ -327,9 +327,9 @@ func runCase(t *testing.T, s scene, kind refkind.Kind, fault Fault) (r Result) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if !kind.IsLive() {
-				c = set.Lay(c)
-			}
+			recorded := c.Header.Recorded
+			c = set.Lay(c)
+			c.Header.Recorded = recorded // the judge finds the release with the fix by this name
 			g.Baseline.Against(oracle.ParseShort(set.Server))
 		}
 		if s.adjust != nil {
