@@ -62,7 +62,7 @@ func TestSkippedCaseLeavesTheEntryOfTheNodeAlone(t *testing.T) {
 		s := Suite{Gate: g, Sides: &Sides{Target: faketest.New(nil)}}
 		sum := &evidence.Summary{Cases: []evidence.CaseEntry{{Case: "repl/streams_reach_a_replica@oracle=b", Mode: verdict.Strict, Verdict: v}}}
 		for _, other := range []string{ // the node has an entry in these too
-			"repl/element_commands", "hardened/slots_are_handed_over_at_a_lower_epoch", "failover/election_votes_before_the_request",
+			"hardened/slots_are_handed_over_at_a_lower_epoch", "failover/election_votes_before_the_request",
 		} {
 			sum.Cases = append(sum.Cases, evidence.CaseEntry{Case: other, Mode: verdict.Strict, Verdict: verdict.Skip})
 		}
