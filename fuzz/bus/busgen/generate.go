@@ -440,6 +440,7 @@ func (g *generator) round() int {
 			g.seen[p]++
 		} else { // otherwise the actor would repeat the held-back fields in all its packets
 			g.self[l.Actor], g.exts[l.Actor] = self, exts
+			g.catchUp(l.Actor)
 		}
 	}
 	return sent + 1

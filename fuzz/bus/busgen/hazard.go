@@ -64,6 +64,10 @@ func (g *generator) bannedRule(l Link, b []byte, circumstances string) string {
 	if g.Shared && !sameInBoth(g.sched.withPending(l, b)) {
 		return otherDialect
 	}
+	distrustsModel := g.Dialect != bus.Redis && !g.Solo
+	if distrustsModel && g.forgetsOwnSender(l, b) { // also if the model would close the link at the packet's signature
+		return cluster.UnsafeForgetsItself.String()
+	}
 	for frame := range g.sched.completed(l, b) {
 		if !DialsNobody(frame) {
 			return foreignAddress
@@ -77,7 +81,7 @@ func (g *generator) bannedRule(l Link, b []byte, circumstances string) string {
 		if rule := g.Dialect.Check(frame).Rule; g.Dialect != bus.Redis && rule.Unsafe() && g.bans(rule.String()) {
 			return rule.String()
 		}
-		if g.Dialect != bus.Redis && !g.Solo && g.forgetsOwnSender(l, frame) {
+		if distrustsModel && g.forgetsOwnSender(l, frame) {
 			return cluster.UnsafeForgetsItself.String()
 		}
 		frame = g.sched.forCore(frame)
@@ -208,4 +212,16 @@ func (c *scheduler) isUnsafe(ops []Op, known *quirks.List) bool {
 		}
 	}
 	return len(c.flush().unsafe) > 0
+}
+
+// catchUp gives an actor that calls itself a replica the config epoch under which the node still knows it as a master. With a lower one, each of its
+// PINGs would be held back as stale (stale-packet-demotes-a-master).
+func (g *generator) catchUp(actor int) {
+	own := &g.self[actor]
+	if own.ReplicaOf.IsZero() {
+		return
+	}
+	if known, ok := g.sched.n.See(ActorIDs[actor]); ok && known.Flags.Has(bus.FlagMaster) {
+		own.ConfigEpoch = max(own.ConfigEpoch, known.ConfigEpoch)
+	}
 }
