@@ -33,7 +33,9 @@ type quirkCheck struct {
 var quirkChecks = []quirkCheck{
 	{"pfmerge-without-sources", "PFMERGE", func(k, l string) [][]string {
 		return [][]string{{"MULTI"}, {"PFMERGE", k}, {"SET", l, "1"}, {"EXEC"}, {"CLUSTER", "COUNTKEYSINSLOT", itoa16(slot.Of([]byte(k)))}}
-	}, func(r []resp.Value, _ string) bool { return len(r) != 5 || r[4].Int != 1 }},
+	}, func(r []resp.Value, _ string) bool { // a server that finds the key refuses the transaction, whose keys are in two slots
+		return len(r) != 5 || (!r[3].IsError() && r[4].Int != 1)
+	}},
 	{bugs.SortStaleErrno, "SORT_RO", func(k, l string) [][]string {
 		return [][]string{{"RPUSH", k, "1.5", "0.5"}, {"XRANGE", l, "99999999999999999999", "+"}, {"SORT_RO", k}}
 	}, func(r []resp.Value, _ string) bool { return len(r) != 3 || r[2].IsError() }},
