@@ -44,14 +44,14 @@ func TestMergeKeepsAJobWithOtherSettings(t *testing.T) {
 	dir, run := withRedis(t)
 	setuptest.Write(t, filepath.Join(dir, "echo.case"), "node a\n----\nok\n\na ECHO boom\n----\n\"boom\"\n")
 	const job = "run echo.case --oracle recorded --shard 1/1 --target cmd:./faulty --out "
-	const pipeline = "SLOTDIFF_PIPELINE=7"
+	pipeline := []string{"SLOTDIFF_PIPELINE=7", "SLOTDIFF_SHIPPED_CRASHES=show"}
 	writeFaulty(t, dir, "TRIGGER=boom FAULT=assert")
-	run(job+"failed --without functions", 1, "assertion", pipeline)
+	run(job+"failed --without functions", 1, "assertion", pipeline...)
 	writeFaulty(t, dir, "TRIGGER=never FAULT=assert")
-	run(job+"other", 0, "passed", pipeline)
-	run(job+"retried --without functions --slowdown 2", 0, "passed", pipeline)
-	run("merge failed other --out merged", 1, "assertion", pipeline)
-	run("merge failed other retried --out merged", 0, "passed", pipeline)
+	run(job+"other", 0, "passed", pipeline...)
+	run(job+"retried --without functions --slowdown 2", 0, "passed", pipeline...)
+	run("merge failed other --out merged", 1, "assertion", pipeline...)
+	run("merge failed other retried --out merged", 0, "passed", pipeline...)
 }
 
 func TestJUnitIsRedIfTheServerDoesNotStart(t *testing.T) {

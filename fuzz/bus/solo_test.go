@@ -87,6 +87,8 @@ func (d minimal) Start(context.Context, oracle.NodeSpec) (_ oracle.Node, err err
 	return n, err
 }
 
+func (*minimalNode) AllowExit(bool) {}
+
 func (n *minimalNode) answerPing(c net.Conn) {
 	for r := resp.NewReader(c, resp.Limits{}); ; {
 		v, err := r.Read()
