@@ -199,7 +199,7 @@ func TestBuiltInBaselineLeavesOutOnlyUnrecordedCells(t *testing.T) {
 	oracletest.Release(t, "valkey", "9.1")
 	oracletest.Release(t, "redis", "7.0")
 	oracletest.Binary(t)
-	sheet, list := builtIn(t, "matrix/two_slots"), gate.Options{Baselines: []string{"valkey-9.1"}}
+	sheet, list := builtIn(t, "matrix/foreign_slot"), gate.Options{Baselines: []string{"valkey-9.1"}}
 	for _, reference := range []string{"recorded", "process"} {
 		r := runOn(t, reference, "valkey@9.1", list, sheet)[0]
 		if r.Verdict != verdict.Known || r.Grids[len(r.Grids)-1].Cells[outcome.Held] == 0 {
