@@ -253,10 +253,18 @@ func (g *Generator) runOne(w *Window, c *Command) {
 	g.Put(w, c, g.f.command(c))
 }
 
+// holdsBack reports whether a call would trigger a known bug of the oracle, and counts it if so.
+func (g *Generator) holdsBack(argv [][]byte) bool {
+	bug := g.target.Reference.Command(argv)
+	if bug != "" {
+		g.Held[bug]++
+	}
+	return bug != ""
+}
+
 // Put adds a command to execute, unless it would trigger a known bug of the oracle or have an unspecified reply.
 func (g *Generator) Put(w *Window, c *Command, argv [][]byte) {
-	if bug := g.target.Reference.Command(argv); bug != "" {
-		g.Held[bug]++
+	if g.holdsBack(argv) {
 		return
 	}
 	switch c.Name {
@@ -393,8 +401,7 @@ func (g *Generator) wrapInGetKeys(w *Window, c *Command) {
 		argv = g.mutate(argv)
 	}
 	question := pick(g.r, []string{"COMMAND GETKEYSANDFLAGS", "COMMAND GETKEYS"})
-	if bug := g.target.Reference.Command(append(bytes.Fields([]byte(question)), argv...)); bug != "" {
-		g.Held[bug]++
+	if g.holdsBack(append(bytes.Fields([]byte(question)), argv...)) {
 		return
 	}
 	g.add(w, question, argv...)
@@ -438,10 +445,10 @@ func (g *Generator) mutated(w *Window) {
 	argv = g.mutate(argv)
 	c = g.cat.Lookup(argv)
 	switch {
-	case c == nil && g.target.Reference.Command(argv) != "":
-		g.Held[g.target.Reference.Command(argv)]++
 	case c == nil:
-		w.Add(NoCommand, argv...)
+		if !g.holdsBack(argv) {
+			w.Add(NoCommand, argv...)
+		}
 	case !c.ArityOK(len(argv)):
 		w.Add(c.ID, argv...)
 	case g.mayRun(c, argv):

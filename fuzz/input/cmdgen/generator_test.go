@@ -231,3 +231,22 @@ func equalScores(w *Window, i int, key []byte) bool {
 	}
 	return false
 }
+
+// A call that blocks is held back for a bug of the reference like any other. A malformed XREAD is the one that gets drawn.
+func TestBlockingCallsAvoidTheBugsOfTheReference(t *testing.T) {
+	g := NewGenerator(1, testTopology(1), testNodes, nil, 256)
+	for range 100_000 {
+		w := &Window{}
+		g.blocking(w)
+		g.pending = nil
+		if w.Mode != ModeSend {
+			continue
+		}
+		if bug := g.target.Reference.Command(w.Argv(0)); bug != "" {
+			t.Fatalf("%q is sent, and meets %s", w.Argv(0), bug)
+		}
+	}
+	if g.Held["consumer-named-streams"] == 0 {
+		t.Errorf("no malformed XREAD was counted as held back: %v", g.Held)
+	}
+}

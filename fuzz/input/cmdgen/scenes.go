@@ -257,7 +257,6 @@ func (g *Generator) blocking(w *Window) {
 		return
 	}
 	c := pick(g.r, can)
-	w.Reset(ConnBlock, ModeSend)
 	g.f.chooseSlot()
 	argv := slices.Clone(g.f.command(c))
 	last, mix := g.f.main, g.f.mix
@@ -269,6 +268,11 @@ func (g *Generator) blocking(w *Window) {
 			argv[len(c.Words)] = []byte("0")
 		}
 	}
+	if g.holdsBack(argv) {
+		g.common(w)
+		return
+	}
+	w.Reset(ConnBlock, ModeSend)
 	w.Add(c.ID, argv...)
 	g.pending = append(g.pending, func(g *Generator, w *Window) {
 		w.Reset(1, ModeCount)
