@@ -14,6 +14,8 @@ func TestNotSent(t *testing.T) {
 		{"restore", Cases, false},
 		{"info", CasesComplete, false},
 		{"info", Cases, true},
+		{"memory|malloc-stats", CasesComplete, false},
+		{"memory|malloc-stats", Cases, true},
 		{"get", Streams, true},
 		{"acl|genpass", Cases, false},
 		{"lolwut", Cases, true},
