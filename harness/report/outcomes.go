@@ -181,7 +181,9 @@ func outcomesMarkdown(s *evidence.Summary) string {
 func (f *finding) isRuled() bool {
 	ruling := f.first.Ruling
 	// In a case, the ruling may be about another step than this finding. A campaign has one ruling for each finding.
-	coversFinding := f.ofCampaign || f.fatal || f.class != verdict.Fail || ruling == outcome.FixedAnswer || ruling == outcome.InheritedUnsafe
+	isFailedStep := !f.ofCampaign && !f.fatal && f.class == verdict.Fail
+	rulesOnSteps := ruling == outcome.FixedAnswer || ruling == outcome.InheritedUnsafe
+	coversFinding := !isFailedStep || rulesOnSteps
 	return ruling != "" && coversFinding &&
 		!slices.ContainsFunc(f.hits, func(h evidence.Hit) bool { return h.In.Ruling == "" || h.In.Outcomes.Has(outcome.Different) })
 }

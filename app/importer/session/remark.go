@@ -45,7 +45,9 @@ func (r *textReader) mayBeSentence() bool {
 func isUnfinishedSentence(l line) bool {
 	_, _, isPrompt := cutPrompt(l)
 	isComment := strings.HasPrefix(l.text, "#") || strings.HasPrefix(l.text, "//")
-	if l.block > 0 || isPrompt || isComment || isReply(l.text) || hasCLICommand(l.text) || isCompleteCommand(l.text) {
+	isCommand := isPrompt || hasCLICommand(l.text) || isCompleteCommand(l.text)
+	isCode := l.block > 0 || isComment || isCommand || isReply(l.text) // only prose wraps onto the next line
+	if isCode {
 		return false
 	}
 	return hasGrammar(l.text) && strings.TrimRight(l.text, ".:!?*`") == l.text
